@@ -32,7 +32,7 @@ const PROOF = [
   "test/sim/power-cuts/power-cuts.test.ts",
   "test/integration/faults.test.ts",
   "test/integration/life-cycle.test.ts",
-  "test/integration/memory-cgroups.test.ts",
+  "test/integration/{buffer,memory}-cgroups.test.ts",
   "test/integration/year.test.ts",
 ];
 

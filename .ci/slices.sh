@@ -90,7 +90,7 @@ search sim-defects "${vitest[@]}" test/sim/servers/mutations.test.ts
 search guards-access npx node test/guards/main.ts access
 search guards-others npx node test/guards/main.ts checksums fsync preconditions safety
 release power-cuts "${vitest[@]}" test/sim/power-cuts/*.test.ts
-extended faults "${vitest[@]}" test/integration/{faults,memory-cgroups}.test.ts
+extended faults "${vitest[@]}" test/integration/{faults,buffer-cgroups,memory-cgroups}.test.ts
 extended life-cycle ALONE "${vitest[@]}" test/integration/life-cycle.test.ts
 search year-leak "${vitest[@]}" test/integration/year.test.ts
 

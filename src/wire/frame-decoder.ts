@@ -15,12 +15,15 @@ export class FrameDecoder {
   readonly #frameBytesMax: number;
   readonly #admit: ((length: number) => void) | undefined;
   readonly #keep: ((length: number) => number | undefined) | undefined;
+  readonly #eagerBytesMax: number;
   /** The bytes of an incomplete frame that have arrived, with its prefix. */
   #seen = 0;
   #length = 0;
   #isAccepted = false;
   /** The payload of that frame; null while its prefix arrives, or its rest is skipped. */
   #payload: Buffer | null = null;
+  /** The length of the payload while `#payload` has room only for its beginning; otherwise 0. */
+  #wantedBytes = 0;
 
   /**
    * @param frameBytesMax largest payload accepted, in bytes.
@@ -28,12 +31,16 @@ export class FrameDecoder {
    *   than once; throws a WireError if there is no room for it at present.
    * @param keep called once instead, for a longer payload. Returns how many of its bytes make up
    *   the frame; the others are skipped. Undefined rejects it.
+   * @param eagerBytesMax a longer frame gets its memory only with its second chunk, so that the
+   *   reader can wait for room first.
    */
   constructor(
     frameBytesMax: number,
     admit?: (length: number) => void,
     keep?: (length: number) => number | undefined,
+    eagerBytesMax = Infinity,
   ) {
+    this.#eagerBytesMax = eagerBytesMax;
     this.#frameBytesMax = frameBytesMax;
     this.#admit = admit;
     this.#keep = keep;
@@ -42,6 +49,24 @@ export class FrameDecoder {
   /** Bytes received of an incomplete frame. */
   get pendingBytes(): number {
     return this.#seen;
+  }
+
+  /** The memory that an incomplete frame has. */
+  get heldBytes(): number {
+    return this.#payload?.length ?? 0;
+  }
+
+  /** The memory that the next chunk would take for a long frame, unless `allocate` does. */
+  get wantedBytes(): number {
+    return this.#wantedBytes;
+  }
+
+  allocate(): void {
+    if (this.#wantedBytes === 0) return;
+    const payload = Buffer.allocUnsafe(this.#wantedBytes);
+    this.#payload?.copy(payload);
+    this.#payload = payload;
+    this.#wantedBytes = 0;
   }
 
   /**
@@ -74,18 +99,25 @@ export class FrameDecoder {
     }
     const length = this.#length;
     if (length >= 0 && length <= this.#frameBytesMax) this.#admit?.(length);
-    if (!this.#isAccepted) this.#payload = Buffer.allocUnsafe(this.#bytesToKeep(length));
+    if (this.#isAccepted) this.allocate();
+    else this.#begin(this.#bytesToKeep(length), chunk.length - offset);
     const payload = this.#payload;
     const at = this.#seen - 4;
     const taken = Math.min(length - at, chunk.length - offset);
     if (payload !== null) chunk.copy(payload, at, offset, offset + taken);
     this.#isAccepted = at + taken < length;
     this.#seen = this.#isAccepted ? this.#seen + taken : 0;
-    if (payload !== null && at + taken >= payload.length) {
+    if (payload !== null && at + taken >= payload.length && this.#wantedBytes === 0) {
       this.#payload = null;
       handle(payload, 0, payload.length);
     }
     return offset + taken;
+  }
+
+  #begin(keptBytes: number, arrivedBytes: number): void {
+    const isDeferred = keptBytes > Math.max(this.#eagerBytesMax, arrivedBytes);
+    this.#wantedBytes = isDeferred ? keptBytes : 0;
+    this.#payload = Buffer.allocUnsafe(isDeferred ? arrivedBytes : keptBytes);
   }
 
   #bytesToKeep(length: number): number {

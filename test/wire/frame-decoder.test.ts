@@ -106,3 +106,17 @@ describe("FrameDecoder.push()", () => {
     expect(decode(new FrameDecoder(100), [frame(limit)])).toEqual([limit.toString("hex")]);
   });
 });
+
+test("a long frame gets its memory only with its second chunk, wherever it is cut", () => {
+  const payload = Buffer.from("0123456789".repeat(5));
+  const bytes = frame(payload);
+  for (let cut = 4; cut < bytes.length - 1; cut++) {
+    const decoder = new FrameDecoder(100, undefined, undefined, 10);
+    expect(decode(decoder, [bytes.subarray(0, cut)])).toEqual([]);
+    expect([decoder.heldBytes, decoder.wantedBytes]).toEqual([cut - 4, 50]);
+    expect(decode(decoder, [bytes.subarray(cut, -1)])).toEqual([]);
+    expect([decoder.heldBytes, decoder.wantedBytes]).toEqual([50, 0]);
+    expect(decode(decoder, [bytes.subarray(-1)])).toEqual([payload.toString("hex")]);
+    expect(decoder.heldBytes).toBe(0);
+  }
+});

@@ -132,7 +132,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.identity = gate.authenticator.begin(this.remoteAddress, client.subject, client.uris);
     this.count = new RequestCount(gate);
     this.meter = new Meter(gate, this);
-    this.frames = new FramedSocket(socket, this, frameBytesMax, gate.limits.output);
+    this.frames = new FramedSocket(socket, this, frameBytesMax, gate.limits.buffers);
     this.#pending = new PendingRequests(this, gate);
     this.#reads = new ReadReplies<ClientConnection>(this, gate);
     this.replies = new ReplyWriter(this.frames.out, gate, this);
@@ -175,8 +175,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   }
 
   get replyBytesMax(): number {
-    const { isFull, replyBytesMax } = this.#gate.limits.output;
-    return isFull ? Math.min(this.frameBytesMax, replyBytesMax) : replyBytesMax;
+    const { replyRoomBytes, replyBytesMax } = this.#gate.limits.buffers;
+    return Math.min(Math.max(this.frameBytesMax, replyRoomBytes), replyBytesMax);
   }
 
   /** Answers the ConnectRequest; a timeout of 0 means that the session is gone. */
@@ -333,6 +333,12 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     if (this.meter.admit(type, bytes, this.#needsRoom(type))) return true;
     if (this.meter.awaitsShare) this.#gate.touch(this);
     return false;
+  }
+
+  replyBytesOf(buffer: Buffer, offset: number, end: number): number {
+    if (this.#stage !== "open" || end - offset < 8) return 0;
+    const body = buffer.subarray(offset + 8, end);
+    return this.#gate.reads.forecast.bytesOf(intAt(buffer, offset + 4), body, this, 0);
   }
 
   /** Whether a request adds to others in flight. A lone sync does not: it may confirm a lease. */

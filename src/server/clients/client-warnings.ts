@@ -41,7 +41,9 @@ export function warnOfLongOutput(
   limit: number,
 ): void {
   if (typeof output === "string") {
-    log.warn(refusals[output], fieldsOf(client));
+    const { replyBytesMax, frames } = client;
+    const fields = { ...fieldsOf(client), replyBytesMax, unreadBytes: frames.buffers.heldBytes };
+    log.warn(refusals[output], fields);
     return;
   }
   const { type, path, bytes } = output;

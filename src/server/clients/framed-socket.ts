@@ -1,15 +1,17 @@
 /**
  * A client's socket as a stream of frames in both directions, with limits on buffered data. Frames
  * are delivered one by one. While the owner holds them back, or the client does not read its
- * answers, frames are kept and the socket is soon paused. This class does not interpret
- * frames. It shows only the first four bytes to the owner, because they may be a four-letter word
- * instead of a frame's length.
+ * answers, or the server has no room for a long frame, frames are kept and the socket is soon
+ * paused. This class does not interpret frames. It shows only the first four bytes to the owner,
+ * because they may be a four-letter word instead of a frame's length.
  */
 import type { ReplyRest } from "../../tree/index.ts";
 import { FrameDecoder, JuteWriter, WireError } from "../../wire/index.ts";
-import { BACKLOG_BYTES_MAX, BACKLOG_BYTES_MIN, type OutputLimits } from "../limits/index.ts";
+import { BACKLOG_BYTES_MIN, type BufferLimits } from "../limits/index.ts";
+import { BufferUse, SHORT_BYTES_MAX } from "./buffer-use.ts";
 import { HeldFrames } from "./held-frames.ts";
 import { LongReplies } from "./long-replies.ts";
+import { collectIfWorth } from "../memory/index.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 
 /** Output of this size is flushed mid-turn, so that the next client can reuse the buffer. */
@@ -59,6 +61,8 @@ export interface FrameReceiver {
   receiveWord(word: string, rest: Buffer): WordOutcome;
   /** Asked before each frame. After false, the frame is held until `delayed` is released. */
   admitFrame(buffer: Buffer, offset: number, end: number): boolean;
+  /** Estimates the length of the reply to a frame. Asked only while room is short. */
+  replyBytesOf(buffer: Buffer, offset: number, end: number): number;
   /** Called after the last of the frames that were offered together. */
   endBatch(): void;
   /** Calls `send`, now or later, when it is the turn of one more piece of a long reply. */
@@ -108,26 +112,28 @@ export class FramedSocket {
   expectedBytes = 0;
   /** At most once per turn, so that a pipelining client's replies share system calls. */
   #hasFlushedEarly = false;
-  #isClosed = false;
   #idleTimeout: { readonly timeoutMs: number; readonly expired: () => void } | undefined;
   #isIdleAllowed = false;
-  readonly #limits: OutputLimits;
-  /** This socket's parts of the sums in `#limits`. */
-  readonly #counted = { heldBytes: 0, owedBytes: 0 };
+  readonly #limits: BufferLimits;
+  readonly buffers: BufferUse;
+  /** Output that was too long for one write, and is garbage once it is sent. */
+  #hugeBytes = 0;
 
   constructor(
     socket: ClientSocket,
     receiver: FrameReceiver,
     frameBytesMax: number,
-    limits: OutputLimits,
+    limits: BufferLimits,
   ) {
     this.#limits = limits;
+    this.buffers = new BufferUse(limits, socket, () => this.#deliverHeld());
     this.socket = socket;
     this.#receiver = receiver;
     this.#decoder = new FrameDecoder(
       frameBytesMax,
       (length) => receiver.checkLength(length),
       (length) => receiver.keepOfLongFrame(length),
+      SHORT_BYTES_MAX,
     );
     socket.on("data", (chunk: Buffer) => {
       this.#receive(chunk);
@@ -137,8 +143,8 @@ export class FramedSocket {
     });
     socket.on("error", () => undefined);
     socket.on("close", () => {
-      this.#isEnded = this.#isClosed = true;
-      this.#count();
+      this.#isEnded = true;
+      this.buffers.close();
       receiver.socketClosed();
     });
   }
@@ -224,22 +230,38 @@ export class FramedSocket {
 
   /** Whether the client has left so much unread that no read or event may add to it. */
   get isOverfull(): boolean {
-    const heldBytes = this.#count();
-    if (heldBytes > this.#limits.connectionBytesMax) return true;
-    return heldBytes > 2 * BACKLOG_BYTES_MAX && this.#limits.isFull;
+    return this.#count() > BACKLOG_BYTES_MIN && this.#limits.isOverfull(this.buffers.heldBytes);
+  }
+
+  /**
+   * Counts what the paths of short frames leave out, and finds out whether the client has stalled.
+   *
+   * @param isServerBusy whether its requests wait for other work of the server.
+   */
+  check(nowMs: number, isServerBusy: boolean): void {
+    if (this.buffers.isIdle) return;
+    const isExcused = isServerBusy || this.isHeld(~PauseReason.delayed);
+    this.buffers.check(nowMs, this.receivedBytes, isExcused);
+    this.#countOutput();
   }
 
   /** Completes the last frame in `out` over several turns. Later output waits behind it. */
   sendRest(rest: ReplyRest): void {
+    this.#longReplies().add(this.out.takeCopy(), rest);
+  }
+
+  #longReplies(): LongReplies {
     const done = (): void => {
+      // The next reply may need the same memory at once.
+      if (this.#hugeBytes > 0) collectIfWorth(this.#hugeBytes);
+      this.#hugeBytes = 0;
       if (this.#isEnded) this.end();
       else this.#receiver.markDirty();
       this.#deliverHeld();
     };
     const whenWritable = (write: () => void): void =>
       this.#receiver.schedulePiece(() => this.#whenUncorked(write));
-    this.#long ??= new LongReplies(this.socket, done, whenWritable);
-    this.#long.add(this.out.takeCopy(), rest);
+    return (this.#long ??= new LongReplies(this.socket, done, whenWritable));
   }
 
   /** Sends what is in `out`. */
@@ -247,12 +269,22 @@ export class FramedSocket {
     this.#hasFlushedEarly = false;
     if (this.#deferred !== undefined || this.#long?.isSending === true) return;
     if (this.out.length === 0 || this.socket.destroyed) return;
-    const isTaken = this.out.sendTo(this.socket);
+    const isTaken = this.out.sendTo(
+      this.out.length > BACKLOG_BYTES_MIN ? this.#sinkOfLongOutput() : this.socket,
+    );
     // No "drain" follows when the system takes the bytes at once.
     if (isTaken && (!this.#held.isEmpty || this.#isPaused)) {
       setImmediate(() => this.#deliverHeld());
     }
-    this.#count();
+    if (isTaken && this.buffers.owedBytes === 0) return;
+    this.buffers.queuedWrites += 1;
+    this.#countOutput();
+  }
+
+  #sinkOfLongOutput(): ClientSocket | LongReplies {
+    if (this.out.length <= this.#limits.writeBytesMax) return this.socket;
+    this.#hugeBytes = this.out.length;
+    return this.#longReplies();
   }
 
   /** Sends pending output, then closes. */
@@ -278,6 +310,7 @@ export class FramedSocket {
 
   destroy(): void {
     this.#isEnded = true;
+    this.buffers.close();
     this.socket.destroy();
   }
 
@@ -349,14 +382,24 @@ export class FramedSocket {
   }
 
   #admit(buffer: Buffer, offset: number, end: number): boolean {
-    if (this.#receiver.admitFrame(buffer, offset, end)) return true;
-    this.hold(PauseReason.delayed);
-    return false;
+    const { isTight } = this.#limits;
+    if (isTight && !this.#hasRoomForReply(buffer, offset, end)) return false;
+    if (!this.#receiver.admitFrame(buffer, offset, end)) {
+      this.hold(PauseReason.delayed);
+      return false;
+    }
+    if (isTight) this.buffers.beginReply();
+    return true;
+  }
+
+  #hasRoomForReply(buffer: Buffer, offset: number, end: number): boolean {
+    if (this.buffers.isWaiting) return false;
+    const replyBytes = this.#receiver.replyBytesOf(buffer, offset, end);
+    return replyBytes <= SHORT_BYTES_MAX || this.buffers.mayTake(replyBytes);
   }
 
   #isBlocked(): boolean {
-    this.#count();
-    const isBehind = this.#counted.owedBytes > this.#limits.backlogBytesMax;
+    const isBehind = this.#count() > this.#limits.backlogBytesMax;
     return this.#holds !== 0 || isBehind;
   }
 
@@ -364,24 +407,46 @@ export class FramedSocket {
     return this.#isBlocked() || !this.#held.isEmpty;
   }
 
-  /** Brings the server's sums up to date. Returns the bytes of output that are in memory. */
+  /** Returns the output that is owed, or 0 if it is too little to count. */
   #count(): number {
+    if (this.#owedBytes() <= BACKLOG_BYTES_MIN && this.buffers.owedBytes === 0) return 0;
+    this.#countOutput();
+    return this.buffers.owedBytes;
+  }
+
+  #owedBytes(): number {
     const unsent = this.out.length + this.socket.writableLength;
-    const owed = unsent + (this.#long?.bytesLeft ?? 0) + this.expectedBytes;
-    const isCounted = owed > BACKLOG_BYTES_MIN && !this.#isClosed;
-    const counted = this.#counted;
-    if (!isCounted && counted.owedBytes === 0) return 0;
-    const heldBytes = isCounted ? unsent + (this.#long?.heldBytes ?? 0) : 0;
-    const owedBytes = isCounted ? owed : 0;
-    this.#limits.heldBytes += heldBytes - counted.heldBytes;
-    this.#limits.owedBytes += owedBytes - counted.owedBytes;
-    counted.heldBytes = heldBytes;
-    counted.owedBytes = owedBytes;
-    return heldBytes;
+    return unsent + (this.#long?.bytesLeft ?? 0) + this.expectedBytes;
+  }
+
+  #countOutput(): void {
+    const unwrittenBytes = this.out.length + (this.#long?.heldBytes ?? 0);
+    this.buffers.setOutput(this.#owedBytes(), unwrittenBytes, this.expectedBytes);
+  }
+
+  /** Counts the input that waits. Returns whether the socket must be paused. */
+  #countInput(isPaused: boolean): boolean {
+    const decoder = this.#decoder;
+    const mustWait = isPaused || (decoder.wantedBytes > 0 && !this.#beginLongFrame());
+    const missingBytes = Math.max(0, decoder.wantedBytes - decoder.heldBytes);
+    this.buffers.setInput(this.#held.bytes + decoder.heldBytes, missingBytes);
+    return mustWait;
+  }
+
+  #beginLongFrame(): boolean {
+    if (this.#isEnded) return true;
+    // A connection waits for one thing at a time, and the frames that are held come first.
+    if (this.#limits.isTight && !this.#held.isEmpty) return false;
+    if (!this.buffers.mayTake(this.#decoder.wantedBytes)) return false;
+    this.buffers.beginRequest();
+    this.#decoder.allocate();
+    return true;
   }
 
   #pauseOrResume(): void {
-    const isPaused = this.#isWaiting() && !this.#readsAhead();
+    let isPaused = this.#isWaiting() && !this.#readsAhead();
+    const inputBytes = this.#held.bytes + this.#decoder.pendingBytes + this.buffers.inputBytes;
+    if (inputBytes > 0) isPaused = this.#countInput(isPaused);
     if (isPaused === this.#isPaused) return;
     this.#isPaused = isPaused;
     if (isPaused) this.socket.pause();
@@ -389,7 +454,7 @@ export class FramedSocket {
   }
 
   #readsAhead(): boolean {
-    const bytesMax = READ_AHEAD.bytes + this.#counted.owedBytes * READ_AHEAD.fraction;
+    const bytesMax = READ_AHEAD.bytes + this.buffers.owedBytes * READ_AHEAD.fraction;
     const hasRoom = this.#held.bytes + this.#decoder.pendingBytes < bytesMax;
     return (this.#holds & ~PauseReason.delayed) === 0 && hasRoom;
   }

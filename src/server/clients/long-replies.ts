@@ -7,6 +7,8 @@ import { Fifo } from "../../base/index.ts";
 import type { ReplyRest } from "../../tree/index.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 
+const PIECE_BYTES = 256 * 1024;
+
 type Output = Pick<ClientSocket, "write" | "destroyed"> & {
   once(event: "drain" | "close", listener: () => void): unknown;
 };
@@ -17,6 +19,8 @@ export class LongReplies {
   readonly #parts = new Fifo<Buffer | ReplyRest>();
   readonly #whenWritable: (write: () => void) => void;
   #bytesLeft = 0;
+  /** Of the first part, if it is a buffer. They count until its end, which frees them. */
+  #sentBytes = 0;
   /** The part of `bytesLeft` that is in memory. */
   heldBytes = 0;
 
@@ -38,11 +42,18 @@ export class LongReplies {
 
   /** Queues the output so far, which ends with the beginning of a reply, and the reply's rest. */
   add(before: Buffer, rest: ReplyRest): void {
-    if (!this.isSending) this.#schedule();
-    this.#parts.push(before);
+    this.write(before);
     this.#parts.push(rest);
-    this.#bytesLeft += before.length + rest.bytes;
-    this.heldBytes += before.length;
+    this.#bytesLeft += rest.bytes;
+  }
+
+  /** Queues output that is in memory. Returns false, as a socket does that has not taken it. */
+  write(bytes: Buffer): false {
+    if (!this.isSending) this.#schedule();
+    this.#parts.push(bytes);
+    this.#bytesLeft += bytes.length;
+    this.heldBytes += bytes.length;
+    return false;
   }
 
   #schedule(): void {
@@ -54,16 +65,32 @@ export class LongReplies {
 
   #sendPiece(): void {
     for (let part = this.#parts.peek(); part !== undefined; part = this.#parts.peek()) {
-      const piece = Buffer.isBuffer(part) ? part : part.next();
-      if (piece === null || piece === part) this.#parts.shift();
+      const piece = Buffer.isBuffer(part) ? this.#cut(part) : this.#takeFrom(part);
       if (piece === null) continue;
-      this.#bytesLeft -= piece.length;
-      if (piece === part) this.heldBytes -= piece.length;
       if (this.#socket.write(piece)) this.#schedule();
       else this.#socket.once("drain", () => this.#schedule());
       return;
     }
     this.#done();
+  }
+
+  #cut(part: Buffer): Buffer {
+    const piece = part.subarray(this.#sentBytes, this.#sentBytes + PIECE_BYTES);
+    this.#sentBytes += piece.length;
+    if (this.#sentBytes < part.length) return piece;
+    this.#parts.shift();
+    this.#sentBytes = 0;
+    this.#bytesLeft -= part.length;
+    this.heldBytes -= part.length;
+    // The last piece may wait for the client, and must not keep all others in memory.
+    return piece.length < part.length ? Buffer.from(piece) : piece;
+  }
+
+  #takeFrom(rest: ReplyRest): Buffer | null {
+    const piece = rest.next();
+    if (piece === null) this.#parts.shift();
+    else this.#bytesLeft -= piece.length;
+    return piece;
   }
 
   #cancel(): void {

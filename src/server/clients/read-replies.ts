@@ -72,7 +72,7 @@ export class ReadReplies<Client extends Requester> {
       frames.out.rewind(start);
       // The short error must not keep the memory of the long reply until the client reads it.
       frames.out.shrink();
-      const isTransient = client.replyBytesMax < gate.limits.output.replyBytesMax;
+      const isTransient = client.replyBytesMax < gate.limits.buffers.replyBytesMax;
       gate.outputTooLong(client, isTransient ? "backlog" : "reply");
       return isTransient ? ErrorCode.throttledOp : ErrorCode.badArguments;
     }

@@ -2,7 +2,7 @@
  * Keeps both ends from taking a slow connection for a dead one. A client is alive while its request
  * arrives or waits for its share, or its backlog drains, although the server reads no request. And
  * the client of a keyed session, which leaves a silent server within seconds, gets keepalives while
- * its request waits.
+ * its request waits. The same round finds the clients that really have stalled.
  */
 import { KEYED_HEARTBEAT_MS, Keepalive, PING_FRACTION_MIN } from "../../wire/index.ts";
 import { outputProgressOf } from "../net/client-socket.ts";
@@ -45,8 +45,9 @@ export class SlowConnections {
     const former = this.#waits;
     this.#waits = new Map();
     for (const connection of this.#server.connections) {
-      const { frames } = connection;
-      if (!frames.hasInput && connection.pendingCount === 0) continue;
+      const { frames, pendingCount } = connection;
+      frames.check(nowMs, pendingCount > 0 || (frames.hasInput && connection.meter.awaitsShare));
+      if (!frames.hasInput && pendingCount === 0) continue;
       if (!connection.isOpen || !connection.identity.isAdmitted) continue;
       if (frames.isHeld(PauseReason.lease | PauseReason.corked)) continue;
       const wait = former.get(connection) ?? {
@@ -62,11 +63,13 @@ export class SlowConnections {
 
   #check(connection: ClientConnection, wait: Wait, nowMs: number): void {
     const { frames, timeoutMs, pendingCount } = connection;
-    const isDelayed = frames.isHeld(PauseReason.delayed);
+    const awaitsRoom = frames.buffers.isWaiting;
+    const isDelayed = awaitsRoom || frames.isHeld(PauseReason.delayed);
     const isArriving = frames.hasInput && !isDelayed && frames.receivedBytes > wait.input;
     const output = frames.hasBacklog ? outputProgressOf(connection.socket) : Infinity;
     const isDraining = frames.hasBacklog && output > wait.output;
-    if (isArriving || isDraining || connection.meter.awaitsShare) this.#server.touch(connection);
+    const isQueued = awaitsRoom || connection.meter.awaitsShare;
+    if (isArriving || isDraining || isQueued) this.#server.touch(connection);
     wait.input = frames.receivedBytes;
     wait.output = output;
     if (connection.recovery === undefined || frames.hasBacklog) return;

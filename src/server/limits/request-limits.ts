@@ -4,11 +4,12 @@
  * answered at once, so outstanding requests are writes, syncs and what waits behind them. A
  * connection that sends too much is not read until there is room; its requests are never dropped.
  *
- * Limits are checked after a request was taken, so each connection may exceed them by one.
+ * Limits are checked after a request was taken, so each connection may exceed them by one. Only a
+ * long request needs room in `buffers` first.
  */
 import type { RequestLimitSettings } from "../../config/index.ts";
 import { WireError } from "../../wire/index.ts";
-import { OutputLimits } from "./output-limits.ts";
+import { BufferLimits } from "./buffer-limits.ts";
 import type { Peer } from "../../zab/index.ts";
 
 /** The limit that may change at any time. */
@@ -29,7 +30,7 @@ export interface LimitedConnection {
 
 export class RequestLimits {
   readonly settings: RequestLimitSettings;
-  readonly output: OutputLimits;
+  readonly buffers: BufferLimits;
   readonly #live: OutstandingLimit;
   readonly #shareCount: () => number;
   /** Number of times that a connection was held back, and number of refused large requests. */
@@ -56,7 +57,7 @@ export class RequestLimits {
   ) {
     this.#bytesMax = bytesMax;
     this.settings = settings;
-    this.output = new OutputLimits(settings.replyBytesMax);
+    this.buffers = new BufferLimits(settings.replyBytesMax, () => this.#bytes);
     this.#live = live;
     this.#shareCount = shareCount;
   }

@@ -1,16 +1,19 @@
 /**
  * Limits the watches and sessions of one server by its own memory and heap. Clients may take what
  * the data leaves of its limits, and a number of reserves more that depends on what they ask for.
- * The unused shares of tenants are only for those tenants.
+ * The unused shares of tenants are only for those tenants. Socket buffers get what is left, and a
+ * reserve of their own.
  */
 import type { LogFields } from "../../base/index.ts";
 import { ENTRIES_MAX, textHeapBytes } from "../../tree/index.ts";
 import type { DataTree, TreeBytes, WatchTable } from "../../tree/index.ts";
-import type { RateLimitedLog } from "../limits/index.ts";
+import type { BufferLimits, RateLimitedLog } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
+import { largestHolders, stalledHolders, type BufferHolder } from "./buffer-holders.ts";
 import { CONNECTION_BYTES, SESSION_BYTES, UNIT_BYTES, WATCH_BYTES } from "./client-memory.ts";
 import type { ClientMemory } from "./client-memory.ts";
-import { MIB, footprintBytesMax, heapBytesMax, type MemoryBudget } from "./memory-budget.ts";
+import { MIB, bufferBytesMax, footprintBytesMax, heapBytesMax } from "./memory-budget.ts";
+import type { MemoryBudget } from "./memory-budget.ts";
 import type { TenantShares } from "./tenant-shares.ts";
 
 /** One reserve, as a share of the data's limit. Twelve fit into what `memory-budget.ts` leaves. */
@@ -60,6 +63,7 @@ export class ClientRoom {
   /** What watches may take before the usage is calculated again. */
   #grantedBytes = 0;
   #evictAtMs = 0;
+  #resizeAtMs = 0;
 
   constructor(options: ClientRoomOptions) {
     this.#options = options;
@@ -134,7 +138,7 @@ export class ClientRoom {
     if (nowMs < this.#evictAtMs) return;
     this.#evictAtMs = nowMs + EVICT_EVERY_MS;
     if (this.#freeBytes(Reserves.beforeEviction) >= 0) return;
-    const { connections, watches, clientMemory, metrics } = this.#options.server();
+    const { connections, watches, clientMemory } = this.#options.server();
     const watchesOf = ({ meter }: Evictable): number => meter.watchCount;
     const watchers = [...connections].filter((connection) => watchesOf(connection) > 0);
     const isInShare = ({ meter }: Evictable): number => Number(this.#isInShare(meter.rule, 0));
@@ -150,10 +154,54 @@ export class ClientRoom {
       if (freeBytes >= 0) return;
       freeBytes += CONNECTION_BYTES + watchesOf(connection) * bytesPerWatch;
       const message = "Closing client connection: the data needs the memory of its watches";
-      this.#refuse(message, { watches: watchesOf(connection) });
-      metrics.noteRejection("memory", connection.remoteAddress);
-      connection.destroy();
+      this.#close(connection, message, { watches: watchesOf(connection) });
     }
+  }
+
+  /** Fits the socket buffers to the free memory. Call at the end of each turn. */
+  limitBuffers(
+    buffers: BufferLimits,
+    connections: Iterable<Evictable & BufferHolder>,
+    nowMs: number,
+  ): void {
+    if (nowMs >= this.#resizeAtMs) {
+      this.#resizeAtMs = nowMs + EVICT_EVERY_MS;
+      buffers.resize(this.#bufferRoomBytes());
+      if (buffers.hasWaiters) {
+        const message = "Closing client connection: it has stalled, and others need its buffers";
+        this.#closeHolders(stalledHolders(connections, buffers), message, buffers);
+      }
+    }
+    if (buffers.isExceeded) {
+      const message = "Closing client connection: this server's memory for socket buffers is full";
+      this.#closeHolders(largestHolders(connections, buffers), message, buffers);
+    }
+    buffers.wake();
+  }
+
+  #bufferRoomBytes(): number {
+    const { isOn, budget, server } = this.#options;
+    if (!isOn()) return Infinity;
+    const { footprintBytes, results } = server().replica.tree;
+    const usedBytes = footprintBytes + results.footprintBytes + this.#usedBytes();
+    return bufferBytesMax(budget.limitMiB, usedBytes);
+  }
+
+  #closeHolders(
+    holders: readonly (Evictable & BufferHolder)[],
+    message: string,
+    { roomBytes: bufferLimitBytes }: BufferLimits,
+  ): void {
+    for (const holder of holders) {
+      const bytes = holder.frames.buffers.memoryBytes;
+      this.#close(holder, message, { remote: holder.remoteAddress, bytes, bufferLimitBytes });
+    }
+  }
+
+  #close(connection: Evictable, message: string, fields: LogFields): void {
+    this.#refuse(message, fields);
+    this.#options.server().metrics.noteRejection("memory", connection.remoteAddress);
+    connection.destroy();
   }
 
   #refuse(message: string, fields = {}): false {

@@ -16,6 +16,9 @@ const FIXED_BYTES = 144 * MIB;
 const DATA_SHARE = 0.85;
 /** The data's least share of the whole. It applies below 204 MiB. */
 const DATA_SHARE_MIN = 0.25;
+/** What clients' socket buffers may take beside data at its limit. */
+const BUFFER_RESERVE_SHARE = 1 / 32;
+const BUFFER_RESERVE_BYTES_MIN = 24 * MIB;
 /** The heap that a server needs whatever its data is. */
 const FIXED_HEAP_BYTES = 32 * MIB;
 /** The share of the rest for data and clients. The remainder is for reserves and garbage. */
@@ -81,6 +84,12 @@ export function oldSpaceMiB(totalMiB: number, flags: string): number {
 export function heapBytesMax(heapMiB: number): number {
   const bytes = heapMiB * MIB;
   return Math.floor(Math.max((bytes - FIXED_HEAP_BYTES) * HEAP_SHARE, bytes * HEAP_SHARE_MIN));
+}
+
+/** Returns the most that clients' socket buffers may take beside so much data and clients. */
+export function bufferBytesMax(limitMiB: number, usedBytes: number): number {
+  const reserveBytes = Math.max(limitMiB * MIB * BUFFER_RESERVE_SHARE, BUFFER_RESERVE_BYTES_MIN);
+  return Math.max(0, footprintBytesMax(limitMiB) - usedBytes) + reserveBytes;
 }
 
 /** Returns the most that the tree's footprint may be on a server with this limit, in bytes. */

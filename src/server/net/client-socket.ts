@@ -10,6 +10,10 @@ export interface ClientSocket {
   readonly destroyed: boolean;
   /** Bytes that wait for the client to read. */
   readonly writableLength: number;
+  /** Input that waits while it is paused. */
+  readonly readableLength?: number;
+  /** What `hiddenBytesOf` returns, if another thread owns the socket. */
+  readonly relayedBytes?: number;
   /** What `outputProgressOf` returns, if another thread owns the socket. */
   outputProgress?(): number;
   /** If false, the end of the input ends the output. */
@@ -27,6 +31,11 @@ export interface ClientSocket {
   on(event: "drain" | "error" | "close", listener: () => void): this;
   once(event: "drain" | "end" | "close", listener: () => void): this;
   off(event: "drain" | "close", listener: () => void): this;
+}
+
+/** Returns the memory that a socket holds besides `writableLength`. */
+export function hiddenBytesOf(socket: ClientSocket): number {
+  return socket.relayedBytes ?? socket.readableLength ?? 0;
 }
 
 interface Handle {

@@ -473,6 +473,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#output.flush();
     this.scheduler.serve();
     this.#slow.tick(this.turnMs());
+    this.room?.limitBuffers(this.limits.buffers, this.#connections, this.turnMs());
     if (!this.#retention.isOn) this.closer.tick();
     this.leadership.tick(this.turnMs());
     this.#router.tick(this.turnMs());

@@ -43,6 +43,12 @@ export class RemoteSocket extends EventEmitter implements ClientSocket, BatchRec
     return Math.max(0, this.#sentBytes - WINDOW_BYTES);
   }
 
+  /** The output within the window, and the kept input, of which the worker may have as much. */
+  get relayedBytes(): number {
+    const outputBytes = Math.max(0, Math.min(this.#sentBytes, WINDOW_BYTES) - CREDIT_BYTES);
+    return outputBytes + 2 * (this.#kept?.length ?? 0);
+  }
+
   /** Lags by one call, because the worker must be asked. */
   outputProgress(): number {
     this.#batch.signal(this.#id, Signal.progress);

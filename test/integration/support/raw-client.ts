@@ -24,7 +24,7 @@ import {
 import type { ConnectRequest, ConnectResponse, SetWatches } from "../../../src/wire/index.ts";
 import { DEADLINE_MS } from "../../support/deadline.ts";
 
-const FRAME_BYTES_MAX = 16 * 1024 * 1024;
+const FRAME_BYTES_MAX = 128 * 1024 * 1024;
 
 /** One reply or watch event. */
 export interface RawReply {
@@ -122,8 +122,13 @@ export class RawClient {
   }
 
   /** Connects without sending anything. */
-  static async dial(port: number, host = "127.0.0.1", timeoutMs = 0): Promise<RawClient> {
-    const socket = connect({ host, port, noDelay: true });
+  static async dial(
+    port: number,
+    host = "127.0.0.1",
+    timeoutMs = 0,
+    localAddress?: string,
+  ): Promise<RawClient> {
+    const socket = connect({ host, port, noDelay: true, ...(localAddress && { localAddress }) });
     const client = new RawClient(socket);
     socket.setTimeout(timeoutMs, () => {
       socket.destroy(new Error(`No connection to ${host}:${port} within ${timeoutMs} ms`));

@@ -222,7 +222,7 @@ test("clients that do not read share one limit, and leave room for the others", 
   expect(client.received.slice(1)).toEqual(["reply 1: throttledOp", ...replies(2, 5)]);
 
   for (const each of idle) each.disconnect();
-  expect(server.processor.limits.output).toMatchObject({ heldBytes: 0, owedBytes: 0 });
+  expect(server.processor.limits.buffers.total).toMatchObject({ held: 0, owed: 0, memory: 0 });
   client.request(6, OpCode.multiRead, multiRead(10));
   expect(client.received.at(-1)).toBe("reply 6");
 });

@@ -1,0 +1,51 @@
+/**
+ * The connections that wait for room for a long frame. Client addresses take turns, so that one
+ * with many connections delays the others no more than one with a single connection does.
+ */
+
+export interface RoomWaiter {
+  readonly address: string;
+  /** The length of the frame that it waits with. */
+  readonly wantedBytes: number;
+  /** Gives it the room. New requests may arrive during the call. */
+  grant(): void;
+}
+
+export class RoomQueue {
+  size = 0;
+  /** The address whose turn it is comes first. No set is empty. */
+  readonly #byAddress = new Map<string, Set<RoomWaiter>>();
+
+  get isEmpty(): boolean {
+    return this.size === 0;
+  }
+
+  /** A waiter that is there already keeps its place. */
+  add(waiter: RoomWaiter): void {
+    const waiters = this.#byAddress.get(waiter.address) ?? new Set();
+    if (!waiters.has(waiter)) this.size += 1;
+    this.#byAddress.set(waiter.address, waiters.add(waiter));
+  }
+
+  delete(waiter: RoomWaiter): void {
+    const waiters = this.#byAddress.get(waiter.address);
+    if (waiters?.delete(waiter) !== true) return;
+    this.size -= 1;
+    if (waiters.size === 0) this.#byAddress.delete(waiter.address);
+  }
+
+  peek(): RoomWaiter | undefined {
+    if (this.isEmpty) return undefined;
+    return this.#byAddress.values().next().value?.values().next().value;
+  }
+
+  /** Removes the first waiter, and moves the others of its address to the end. */
+  shift(): void {
+    const first = this.peek();
+    if (first === undefined) return;
+    this.delete(first);
+    const others = this.#byAddress.get(first.address);
+    this.#byAddress.delete(first.address);
+    if (others !== undefined) this.#byAddress.set(first.address, others);
+  }
+}
