@@ -19,7 +19,7 @@ const LAYERS = {
   recipes: ["base", "wire", "system", "client"],
   admin: ["base", "wire", "system", "client", "health"],
   server: ["base", "wire", "tree", "zab", "system", "auth", "config", "storage", "admin", "health"],
-  subtree: ["base", "wire", "tree", "system", "client", "recipes"],
+  subtree: ["base", "wire", "tree", "system", "client", "recipes", "admin"],
   backup: ["base", "wire", "tree", "system", "storage", "client", "subtree", "health"],
   kube: ["base", "system"],
   diagnose: [

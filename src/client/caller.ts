@@ -146,6 +146,10 @@ export class Caller {
     return this.session.lease.provenMs - this.#timers.sleptMs();
   }
 
+  get tls(): ClientOptions["tls"] {
+    return this.#options.tls;
+  }
+
   /** `host:port` of each known server but the present one. */
   get otherServers(): string[] {
     return this.#servers.all.map(formatAddress).filter((server) => server !== this.server);

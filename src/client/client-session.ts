@@ -7,9 +7,16 @@ import type { RequestOptions } from "./client-options.ts";
 import type { SessionState } from "./session/session-request.ts";
 import { sessionStates } from "./streams.ts";
 
+/** Returns a client's TLS options, for another connection to its server. Not for users. */
+export let tlsOf: (client: ClientSession) => Caller["tls"];
+
 /** The base of `EnsembleClient`. */
 export abstract class ClientSession implements AsyncDisposable {
   readonly #caller: Caller;
+
+  static {
+    tlsOf = (client) => client.#caller.tls;
+  }
 
   protected constructor(caller: Caller) {
     this.#caller = caller;

@@ -24,6 +24,7 @@ export type {
   RequestOptions,
   WatchOptions,
 } from "./client-options.ts";
+export { tlsOf } from "./client-session.ts";
 export { EnsembleClient, connect } from "./client.ts";
 export { deletionBatches } from "./delete-subtree.ts";
 export { digestAcl } from "./digest-acl.ts";

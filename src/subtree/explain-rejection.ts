@@ -10,7 +10,11 @@ const LARGE_BYTES = DEFAULT_JUTE_MAX_BYTES - 1000;
 const AGAIN = ". Run the same command again to resume";
 
 /** Returns a `SubtreeError` for what the user can act on; otherwise the error itself. */
-export function explainRejection(error: unknown, subtree: Subtree, root: string): unknown {
+export function explainRejection(
+  error: unknown,
+  subtree: Pick<Subtree, "nodes">,
+  root: string,
+): unknown {
   if (!(error instanceof ZkError) || error.path === undefined) return error;
   const { path } = error;
   switch (error.code) {
@@ -28,6 +32,10 @@ export function explainRejection(error: unknown, subtree: Subtree, root: string)
       const advice = "'ensemble shell getAcl' shows who has access. Authenticate with --auth-file";
       const message = `Cannot import '${path}': ${problem}. ${advice}`;
       return new SubtreeError("access", message, { cause: error });
+    }
+    case "quotaExceeded": {
+      const message = `Cannot import '${path}': a quota is used up, or the servers' memory`;
+      return new SubtreeError("quota", message, { cause: error, advice: AGAIN });
     }
     case "unimplemented": {
       const advice = "start all servers with -Dzookeeper.extendedTypesEnabled=true";
@@ -65,7 +73,11 @@ export function conflictError(path: string, cause?: unknown): SubtreeError {
 }
 
 /** Returns the ACL that the subtree gives to a node, as text; null if it has no such node. */
-function aclAt({ nodes: { table } }: Subtree, root: string, path: string): string | null {
+function aclAt(
+  { nodes: { table } }: Pick<Subtree, "nodes">,
+  root: string,
+  path: string,
+): string | null {
   const node = table.find(subpathIn(root, path) ?? "");
   return node?.aclIndex ? table.acls.get(node.aclIndex).map(formatEntry).join(",") : null;
 }

@@ -3,57 +3,77 @@
  * pipelined, and the servers apply them in order. An interrupted import is partly applied, and the
  * next comparison finds the rest.
  */
-import { ZkError, type EnsembleClient } from "../client/index.ts";
+import { hasCode, type EnsembleClient, type TransactionOp } from "../client/index.ts";
 import { counterOf } from "../tree/index.ts";
 import { parentPath, isZooKeeperPath } from "../wire/index.ts";
 import { conflictError, explainRejection, explainSize } from "./explain-rejection.ts";
-import { batchSteps, type Batch } from "./plan-batches.ts";
-import {
-  ImportPlanner,
-  type ImportOptions,
-  type ImportPlan,
-  type ImportStep,
-} from "./plan-import.ts";
-import { isProtected, protectAcls } from "./protection.ts";
+import { batchSteps, sizeOf, type Batch } from "./plan-batches.ts";
+import { ImportPlanner, type ImportOptions, type ImportPlan } from "./plan-import.ts";
+import { growthOf, type ImportStep } from "./plan-steps.ts";
 import { LiveReader, hasNode, retryRead, walkRows, type OnProgress } from "./read-subtree.ts";
+import { AclReplaced, Target, checkQuota, serverPathOf } from "./rules/index.ts";
 import { SubtreeError } from "./subtree-error.ts";
 import type { Subtree } from "./subtree-format.ts";
-import { inBatches } from "./subtree-table.ts";
+import { inBatches, type NodeList } from "./subtree-table.ts";
 
 /** Maximum transactions in flight. */
 const BATCHES_IN_FLIGHT = 16;
 /** How often an import continues after a lost connection. */
 const TRIES_MAX = 10;
+/** The size of a rehearsal: half of what servers accept by default. */
+const REHEARSAL_BYTES_MAX = 512 * 1024;
 
 export interface SubtreeImport {
   readonly client: EnsembleClient;
-  readonly subtree: Subtree;
+  readonly subtree: Pick<Subtree, "nodes">;
   readonly options: ImportOptions;
   readonly onProgress: OnProgress;
   /** Reports the comparisons that an import repeats. */
   readonly onCompare?: OnProgress;
 }
 
-/** Compares a subtree with the ensemble, and changes nothing. @throws SubtreeError, ZkError */
-export async function compareSubtree({
-  client,
-  subtree: { nodes },
-  options,
-  onProgress,
-}: SubtreeImport): Promise<ImportPlan> {
+/**
+ * Compares a subtree with the ensemble, and checks the quotas. It changes nothing.
+ *
+ * @throws SubtreeError, ZkError
+ */
+export async function compareSubtree(call: SubtreeImport): Promise<ImportPlan> {
+  const { client, subtree, options, onProgress } = call;
   const { root } = options;
-  const serverRoot = root === "/" ? client.chroot || "/" : client.chroot + root;
-  if (isZooKeeperPath(serverRoot) || (serverRoot === "/" && nodes.table.find("/zookeeper"))) {
+  const serverRoot = serverPathOf(client, root);
+  const hasReserved = serverRoot === "/" && subtree.nodes.table.find("/zookeeper");
+  if (isZooKeeperPath(serverRoot) || hasReserved) {
     throw new SubtreeError("usage", "Cannot import into '/zookeeper': the path is reserved");
   }
-  await retryRead(() => client.sync(root));
-  if (!(await hasNode(client, root)) && !(await hasNode(client, parentPath(root)))) {
+  const target = await Target.open(client, root);
+  // A client cannot see the parent of its chroot.
+  if (
+    root !== "/" &&
+    !(await hasNode(client, root)) &&
+    !(await hasNode(client, parentPath(root)))
+  ) {
     const advice = ", or choose another path with --to";
     const problem = `'${parentPath(root)}' does not exist: create it first`;
     throw new SubtreeError("usage", `Cannot import '${root}': ${problem}`, { advice });
   }
-  const planner = new ImportPlanner(nodes, options);
-  const reader = new LiveReader(client, root, nodes.table);
+  const plan = await planImport(target, subtree.nodes, options, onProgress);
+  await checkQuota(target, {
+    growth: () => growthOf(plan.steps()),
+    rehearsal: () => firstOps(plan),
+    isAtomic: batchSteps(plan.writes()).drop(1).next().done === true,
+  });
+  return plan;
+}
+
+/** Compares a subtree with the ensemble, without regard to quotas. @throws SubtreeError, ZkError */
+export async function planImport(
+  target: Target,
+  nodes: NodeList,
+  options: ImportOptions,
+  onProgress: OnProgress,
+): Promise<ImportPlan> {
+  const planner = new ImportPlanner(nodes, options, target.writer);
+  const reader = new LiveReader(target.client, options.root, nodes.table);
   const visit = async (row: number): Promise<number[]> => {
     const [found, access] = await Promise.all([reader.readData(row), reader.readAcl(row)]);
     if (found === null || access === null) return [];
@@ -64,14 +84,25 @@ export async function compareSubtree({
     return children;
   };
   await walkRows([nodes.table.intern("")], visit, onProgress);
-  if (options.allowsOpen !== true && (await isProtected(client, root))) {
-    let done = 0;
-    await planner.protect((changes, decided) => {
-      onProgress((done += changes.length), nodes.length);
-      return protectAcls(client, root, changes, decided);
-    });
-  }
+  const { allowsOpen = false } = options;
+  let done = 0;
+  await planner.replaceAcls((changes, decided) => {
+    onProgress((done += changes.length), nodes.length);
+    return target.storedAcls(changes, { allowsOpen, decided });
+  });
   return planner.plan();
+}
+
+function firstOps(plan: ImportPlan): { ops: TransactionOp[]; isWhole: boolean } {
+  const ops: TransactionOp[] = [];
+  let bytes = 0;
+  for (const batch of batchSteps(plan.writes())) {
+    if (batch.type !== "multi") continue;
+    for (const op of batch.ops) bytes += sizeOf(op);
+    if (bytes > REHEARSAL_BYTES_MAX) return { ops, isWhole: false };
+    ops.push(...batch.ops);
+  }
+  return { ops, isWhole: true };
 }
 
 /**
@@ -82,7 +113,9 @@ export async function compareSubtree({
  *     `access` or `unsupported` when the servers refuse an operation.
  */
 export async function importSubtree(call: SubtreeImport, plan: ImportPlan): Promise<void> {
-  const { client, subtree, options, onProgress, onCompare = () => undefined } = call;
+  const { subtree, options, onProgress, onCompare = () => undefined } = call;
+  if (plan.changeCount === 0) return;
+  const target = await Target.open(call.client, options.root);
   // A new node may have inherited an ACL, which only another comparison shows.
   const opensNew = (step: ImportStep): boolean =>
     step.type === "setAcl" &&
@@ -90,18 +123,22 @@ export async function importSubtree(call: SubtreeImport, plan: ImportPlan): Prom
     plan.has({ type: "create", path: step.path, node: step.node });
   const isForeign = (step: ImportStep): boolean =>
     !plan.has(step) && (options.allowsOpen !== true || !opensNew(step));
-  const compare = () => compareSubtree({ ...call, onProgress: onCompare });
+  const compare = async (): Promise<ImportPlan> => {
+    await retryRead(() => target.client.sync(options.root));
+    return planImport(target, subtree.nodes, options, onCompare);
+  };
   let rest = plan;
   for (let tries = 1; ; tries++) {
     try {
-      await execute(client, rest.steps(), rest.changeCount, onProgress);
+      await execute(target, rest.writes(), rest.changeCount, onProgress);
       if (options.allowsOpen !== true) return;
       rest = await compare();
-      await execute(client, rest.steps().filter(opensNew), rest.changeCount, onProgress);
+      await execute(target, rest.steps().filter(opensNew), rest.changeCount, onProgress);
       return;
     } catch (error) {
-      const isLost = error instanceof ZkError && error.code === "connectionLoss";
-      if (!isLost || tries === TRIES_MAX) throw explainRejection(error, subtree, options.root);
+      const mayGoOn =
+        hasCode(error, "connectionLoss") || (error instanceof AclReplaced && error.isExplained);
+      if (!mayGoOn || tries === TRIES_MAX) throw explainRejection(error, subtree, options.root);
     }
     rest = await compare();
     for await (const steps of inBatches(rest.steps(), BATCHES_IN_FLIGHT)) {
@@ -113,7 +150,7 @@ export async function importSubtree(call: SubtreeImport, plan: ImportPlan): Prom
 
 /** Sends all steps. After a failure it stops sending, and awaits the outstanding replies. */
 async function execute(
-  client: EnsembleClient,
+  target: Target,
   steps: Iterable<ImportStep>,
   total: number,
   onProgress: OnProgress,
@@ -121,8 +158,14 @@ async function execute(
   const failures: unknown[] = [];
   const pending = new Set<Promise<void>>();
   let done = 0;
+  let lastType: Batch["type"] | undefined;
   for (const batch of batchSteps(steps)) {
-    const work = send(client, batch).then(
+    // Data must not follow an ACL that was refused, nor an ACL such data.
+    if (batch.type !== lastType) await Promise.all(pending);
+    else if (pending.size === BATCHES_IN_FLIGHT) await Promise.race(pending);
+    if (failures.length > 0) break;
+    lastType = batch.type;
+    const work = send(target, batch).then(
       () => {
         done += batch.changeCount;
         onProgress(done, total);
@@ -131,25 +174,23 @@ async function execute(
     );
     const settled = work.then(() => void pending.delete(settled));
     pending.add(settled);
-    if (pending.size === BATCHES_IN_FLIGHT) await Promise.race(pending);
-    if (failures.length > 0) break;
   }
   await Promise.all(pending);
   // Answers come in order, so the first failure is the reason for the others.
   if (failures.length > 0) throw failures[0];
 }
 
-async function send(client: EnsembleClient, batch: Batch): Promise<void> {
+async function send(target: Target, batch: Batch): Promise<void> {
   if (batch.type === "multi") {
     try {
-      await client.multi(batch.ops);
+      await target.client.multi(batch.ops);
     } catch (error) {
       throw explainSize(error, batch.ops);
     }
     return;
   }
   const calls = batch.steps.map(({ path, node, aversion }) => {
-    return client.setAcl(path, node.acl, aversion);
+    return target.setAcl(path, node.acl, aversion);
   });
   const failed = (await Promise.allSettled(calls)).find(({ status }) => status === "rejected");
   if (failed?.status !== "rejected") return;

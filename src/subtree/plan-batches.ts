@@ -1,8 +1,7 @@
 /** Puts the operations of an import into transactions of bounded size. */
 import type { TransactionOp } from "../client/index.ts";
-import { joinPath } from "../wire/index.ts";
-import type { ImportStep } from "./plan-import.ts";
-import { COUNTER_NAME } from "./temporary-names.ts";
+import type { ImportStep } from "./plan-steps.ts";
+import { raiseOps } from "./rules/index.ts";
 
 /** Operations that are sent together. Those of a `multi` are all executed, or none. */
 export type Batch =
@@ -22,10 +21,7 @@ const BYTES_MAX = 128 * 1024;
 /** Bytes of an operation in a request or a reply, besides its path, data and ACL. */
 const OP_BYTES = 100;
 
-/**
- * Yields the operations in the same order; those that set ACLs must come last. Only larger data
- * exceeds the limits.
- */
+/** Yields the operations in the same order. Only larger data exceeds the limits. */
 export function* batchSteps(steps: Iterable<ImportStep>): Generator<Batch> {
   const acls: SetAcl[] = [];
   let ops: TransactionOp[] = [];
@@ -34,10 +30,12 @@ export function* batchSteps(steps: Iterable<ImportStep>): Generator<Batch> {
   for (const step of steps) {
     if (step.type === "setAcl") {
       if (ops.length > 0) yield { type: "multi", ops: ops.splice(0), changeCount };
+      [bytes, changeCount] = [0, 0];
       if (acls.push(step) < OPS_MAX) continue;
-      yield { type: "setAcls", steps: acls.splice(0), changeCount: OPS_MAX };
+      yield { type: "setAcls", changeCount: acls.length, steps: acls.splice(0) };
       continue;
     }
+    if (acls.length > 0) yield { type: "setAcls", changeCount: acls.length, steps: acls.splice(0) };
     for (const unit of unitsOf(step)) {
       const size = unit.reduce((sum, op) => sum + sizeOf(op), 0);
       const isFull = ops.length + unit.length > OPS_MAX || bytes + size > BYTES_MAX;
@@ -65,11 +63,7 @@ function* unitsOf(step: Exclude<ImportStep, SetAcl>): Generator<TransactionOp[]>
       break;
     }
     case "raise": {
-      const child = joinPath(path, COUNTER_NAME);
-      const unit: TransactionOp[] = [
-        { type: "create", path: child, data: null },
-        { type: "delete", path: child },
-      ];
+      const unit = raiseOps(path);
       for (let count = 0; count < step.count; count++) yield unit;
       break;
     }
@@ -82,7 +76,7 @@ function* unitsOf(step: Exclude<ImportStep, SetAcl>): Generator<TransactionOp[]>
   }
 }
 
-function sizeOf(op: TransactionOp): number {
+export function sizeOf(op: TransactionOp): number {
   // A character takes up to three bytes, and a path comes back in the reply.
   const dataBytes = "data" in op ? (op.data?.length ?? 0) : 0;
   const acl = op.type === "create" ? (op.acl ?? []) : [];

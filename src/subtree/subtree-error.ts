@@ -12,6 +12,8 @@ export type SubtreeErrorCode =
   | "access"
   /** The servers refuse a kind of node or of identity. */
   | "unsupported"
+  /** The result would not fit a quota. */
+  | "quota"
   /** A counter of sequential nodes would cost too many transactions. */
   | "too-far";
 

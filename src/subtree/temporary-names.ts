@@ -7,7 +7,7 @@ export const COUNTER_NAME = ".n";
 
 const PIN_NAME = /^\.mv-[0-9a-f]{8}$/u;
 
-/** Returns a name for the ephemeral children that keep the leaves of one move from being deleted. */
+/** Returns a name for the ephemeral children that keep the leaves of a move from being deleted. */
 export function newPinName(): string {
   return `.mv-${randomUUID().slice(0, 8)}`;
 }

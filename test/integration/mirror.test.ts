@@ -1,5 +1,6 @@
 /** The rules of a mirror: what it copies, what it leaves alone, and what it refuses. */
 import { beforeEach, describe, expect, test } from "vitest";
+import { Target, isTemporaryPath } from "../../src/subtree/index.ts";
 import { PathFilter, StoredState } from "../../src/subtree/mirror/index.ts";
 import { TargetWriter } from "../../src/subtree/mirror/target-writer.ts";
 import { Perms, openAcl } from "../../src/wire/index.ts";
@@ -261,9 +262,10 @@ describe("refusals", () => {
   test("the target refuses a writer that has missed the loss of its lock, or a stop", async () => {
     await mirrorOnce(east, west);
     const state = await StoredState.open({ client: west.client, root: "/app" });
+    const target = await Target.open(west.client, "/app");
     const fence = { lockNode: "/lock", switchVersion: 0, signal: new AbortController().signal };
     const write = (data: string) =>
-      new TargetWriter(state, "/app", fence).commit({ type: "setData", path: "/app/c", data });
+      new TargetWriter(state, target, fence).commit({ type: "setData", path: "/app/c", data });
     await expect(write("without the lock")).rejects.toThrow("lost the lock");
     await west.client.create("/lock");
     await write("allowed");
@@ -297,6 +299,7 @@ test("between Ensemble servers, no multi is split and no value goes back", async
   }
   let before = 0;
   for await (const { changes } of seen) {
+    if (changes.every(({ path }) => isTemporaryPath(path))) continue;
     const written = changes.flatMap((one) =>
       "data" in one ? `${one.path}=${String(one.data)}` : [],
     );

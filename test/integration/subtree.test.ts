@@ -291,11 +291,10 @@ test("what the servers refuse is explained", async () => {
   const refused = await run("import", "locked", ...connection());
   expect(refused.code).toBe(1);
   expect(refused.output).toContain("Cannot read '/locked' and its ACL");
-  const copied = await run("import", "locked", ...connection(), "--to", "/unlocked");
+  await client.create("/shut", "", { acl: locked });
+  const copied = await run("import", "locked", ...connection(), "--to", "/shut/copy");
   expect(copied.code).toBe(1);
-  expect(copied.output).toMatch(
-    /Cannot import '\/unlocked\/below': .* Authenticate with --auth-file/u,
-  );
+  expect(copied.output).toMatch(/Cannot import '\/shut\/copy': .* Authenticate with --auth-file/u);
 
   await client.create("/small");
   const subtree = await exportNow("/small");

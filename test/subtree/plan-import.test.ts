@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
-import { SubtreeError, describeStep } from "../../src/subtree/index.ts";
+import { SubtreeError, describeStep, formatEntry, targetRootOf } from "../../src/subtree/index.ts";
 import { batchSteps } from "../../src/subtree/plan-batches.ts";
-import type { ImportPlan, SubtreeNode } from "../../src/subtree/index.ts";
+import { Identity } from "../../src/subtree/rules/index.ts";
+import type { ImportPlan, Subtree, SubtreeNode } from "../../src/subtree/index.ts";
 import { CHILD_COUNTER_MAX, counterOf } from "../../src/tree/index.ts";
 import { openAcl } from "../../src/wire/index.ts";
 import { fc } from "../support/seeded-fast-check.ts";
@@ -33,8 +34,8 @@ test("what is missing is created, parents first, and a counter rises to what it 
   expect(describePlan(plan)).toEqual([
     "create /app",
     "create /app/q",
-    "create /app/q/n-7",
     "raise the counter of /app/q by 7",
+    "create /app/q/n-7",
     "create /app/q/n-8",
   ]);
   expect(plan).toMatchObject({
@@ -86,13 +87,15 @@ test("only differences change, under the versions that were compared", async () 
   ];
   const plan = await planOf(wanted, present, options);
   expect([...plan.steps()]).toMatchObject([
-    { type: "setData", path: "/app/a", version: 3 },
     { type: "delete", path: "/app/c/d", version: 6 },
     { type: "delete", path: "/app/c", version: 5 },
+    { type: "setData", path: "/app/a", version: 3 },
     { type: "setAcl", path: "/app/b", aversion: 4 },
   ]);
   expect(plan).toMatchObject({ created: 0, changed: 2, deleted: 2, unchanged: 1, extra: 0 });
-  const steps = [5, 6].map((version) => ({ type: "delete", path: "/app/c", version }) as const);
+  const steps = [5, 6].map(
+    (version) => ({ type: "delete", path: "/app/c", version, oldBytes: 0 }) as const,
+  );
   expect(steps.map(plan.has)).toEqual([true, false]);
   const kept = await planOf(wanted, present, { ...options, deletesExtra: false });
   expect(kept).toMatchObject({ deleted: 0, extra: 2 });
@@ -194,4 +197,74 @@ test("with keepsPresent, the plan names the znodes that differ and are kept", as
   const plan = await planOf(wanted, present, { ...options, keepsPresent: true });
   expect([plan.differing, ...plan.differingPaths()]).toEqual([2, "/app/acl", "/app/data"]);
   expect((await planOf(wanted, present, options)).differing).toBe(0);
+});
+
+test("quota is freed before it is used, and a container never lacks a child", async () => {
+  const [short, long] = [Buffer.from("1"), Buffer.from("123")];
+  const wanted = [
+    node(""),
+    node("/box", { kind: "container" }),
+    node("/box/new", { data: long }),
+    node("/grows", { data: long }),
+    node("/leaf"),
+    node("/queue", { kind: "container", counter: 5 }),
+    node("/queue/first"),
+    node("/shrinks", { data: short }),
+  ];
+  const present = ["", "/box", "/box/old", "/box/older", "/grows"].map((place) => live(place));
+  const plan = await planOf(wanted, [...present, live("/shrinks", { data: long })], options);
+  expect(describePlan(plan)).toEqual([
+    expect.stringMatching(/^delete .app.box.old/u),
+    "change the data of /app/shrinks",
+    "create /app/queue",
+    "create /app/queue/first",
+    "raise the counter of /app/queue by 4",
+    "change the data of /app/grows",
+    expect.stringMatching(/^delete .app.box.old/u),
+    "create /app/box/new",
+    "create /app/leaf",
+  ]);
+});
+
+test("a read-only parent is opened to the writer alone, and a later run closes it", async () => {
+  const acl = [{ perms: 17, id: { scheme: "world", id: "anyone" } }];
+  const writer = new Identity([{ scheme: "ip", id: "10.0.0.1" }]);
+  const wanted = [node("", { acl }), node("/a", { acl })];
+  const keeping = { ...options, keepsPresent: true };
+  const writesOf = (plan: ImportPlan): string[] =>
+    Array.from(plan.writes(), (step) => {
+      const entries = "node" in step ? step.node.acl.map(formatEntry) : [];
+      return `${step.type} ${step.path} ${entries.join()}`;
+    });
+  const plan = await planOf(wanted, [live("", { acl })], keeping, writer);
+  expect(describePlan(plan)).toEqual(["create /app/a"]);
+  expect(writesOf(plan)).toEqual([
+    "setAcl /app world:anyone:ra,ip:0.0.0.0:,ip:10.0.0.1:cdrwa",
+    "create /app/a world:anyone:ra",
+    "setAcl /app world:anyone:ra",
+  ]);
+  expect(plan.changeCount).toBe(3);
+  const [first] = plan.writes();
+  const opened = live("", { acl: first?.type === "setAcl" ? first.node.acl : [], aversion: 1 });
+  const rest = await planOf(wanted, [opened], keeping, writer);
+  expect(writesOf(rest)).toEqual(writesOf(plan).slice(1));
+  expect([rest.differing, rest.steps().every(plan.has)]).toEqual([0, true]);
+  expect(writesOf(await planOf(wanted, [live("", { acl })], keeping))).toHaveLength(1);
+});
+
+test.each([
+  ["/shop/a", "", "", "/shop/a"],
+  ["/shop/a", "", "/shop", "/a"],
+  ["/shop", "", "/shop", "/"],
+  ["/a", "/shop", "", "/shop/a"],
+  ["/shop", "/shop", "/shop", "/shop"],
+  ["/a", undefined, "/shop", "/a"],
+  ["/shop/a", undefined, "", "/shop/a"],
+  ["/shop/a", undefined, "/shop", /does not say .* --to \/a$/u],
+  ["/shopping", "", "/shop", /outside the chroot '\/shop'.* --to \/shopping$/u],
+  ["/a", "/bank", "/shop", /'\/bank\/a': it is outside/u],
+])("%s, read through chroot %s and written through '%s'", (path, chroot, through, expected) => {
+  const find = (): string => targetRootOf({ path, chroot } as Subtree, through);
+  if (typeof expected === "string") expect(find()).toBe(expected);
+  else expect(find).toThrow(expected);
 });

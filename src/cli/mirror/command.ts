@@ -50,7 +50,9 @@ function registerStart(mirror: Command, deps: MirrorDeps): void {
     .option("--acl <acl>", "give all copies this ACL instead of their own: scheme:id:cdrwa,...")
     .option("--allow-open", "copy open ACLs even to znodes that ensemble.acl.inherit protects")
     .option("--accept-source", "continue even if the source differs from the previous run")
-    .option("--rescan <duration>", "interval between full comparisons of znodes and ACLs", "60000")
+    .option("--rescan <duration>", "interval between scans for changes without events", "60000")
+    .option("--raise-max <count>", "maximum sequence numbers to skip per parent znode", "1000000")
+    .option("--no-counters", "do not advance sequence counters")
     .option("--request-bytes-max <bytes>", "the target's jute.maxbuffer", "1048575")
     .option("--health-port <port>", "serve /metrics, /status, /healthz and /readyz")
     .option("--health-address <address>", "bind address of the health port", "127.0.0.1");

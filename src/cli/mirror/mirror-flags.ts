@@ -27,6 +27,8 @@ export interface StartFlags extends ClientFlags {
   readonly acl?: string;
   readonly allowOpen?: boolean;
   readonly acceptSource?: boolean;
+  readonly raiseMax: string;
+  readonly counters: boolean;
   readonly rescan: string;
   readonly healthPort?: string;
   readonly healthAddress: string;

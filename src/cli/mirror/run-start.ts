@@ -9,7 +9,7 @@ import {
 import type { MirrorEvent, MirrorOptions } from "../../subtree/mirror/index.ts";
 import { TextServer, serveStatus } from "../../system/http/index.ts";
 import type { Acl } from "../../wire/index.ts";
-import { readPort, readMs } from "../shared/option-values.ts";
+import { readCount, readMs, readPort } from "../shared/option-values.ts";
 import { Output } from "../shared/output/output.ts";
 import { parseAcl } from "../shell/acl-text.ts";
 import { describeEvent } from "./describe-mirror.ts";
@@ -77,6 +77,8 @@ function readOptions(
     onConflict: flags.onConflict,
     acl: flags.acl === undefined ? null : readAcl(flags.acl),
     allowsOpen: flags.allowOpen === true,
+    keepsCounters: flags.counters,
+    raiseMax: readCount("--raise-max", flags.raiseMax),
     rescanMs: readMs("--rescan", flags.rescan),
     isOnce: flags.once === true,
     acceptsSource: flags.acceptSource === true,

@@ -1,12 +1,14 @@
 /** `ensemble import`: brings a subtree back into a running ensemble. */
 import { countOf } from "../../base/index.ts";
+import { parseConnectString } from "../../client/index.ts";
 import {
   SubtreeError,
   SubtreeParser,
   compareSubtree,
-  describeExposed,
+  describeCaveats,
   describeStep,
   importSubtree,
+  targetRootOf,
 } from "../../subtree/index.ts";
 import type { ImportStep, Subtree } from "../../subtree/index.ts";
 import { pathProblem } from "../../wire/index.ts";
@@ -38,8 +40,9 @@ export async function runImport(
   const output = new Output(flags, deps);
   const { progress } = output;
   const subtree = await progress.during("Reading the file", readFile(file, deps));
+  const { chroot } = parseConnectString(flags.server);
   const options = {
-    root: readTargetPath(flags.to ?? subtree.path),
+    root: flags.to === undefined ? targetRootOf(subtree, chroot) : readTargetPath(flags.to),
     deletesExtra: flags.deleteExtra === true,
     keepsPresent: flags.onlyMissing === true,
     allowsOpen: flags.allowOpen === true,
@@ -54,20 +57,9 @@ export async function runImport(
     const { dryRun = false } = flags;
     if (dryRun) await printSteps(plan.steps(), output);
     else await importSubtree({ ...call, onProgress: progress.of("Changes done") }, plan);
-    const { created, changed, deleted, unchanged, extra, usedUp, keptAcls } = plan;
-    for (const path of usedUp) {
-      const again = "new sequential children get lower numbers than the old ones";
-      output.remark(`warning: the counter of '${path}' was exhausted and restarts: ${again}`);
-    }
-    if (keptAcls > 0) {
-      const znodes = keptAcls === 1 ? "znode" : "znodes";
-      const how = options.keepsPresent ? "use setAcl" : "add --allow-open";
-      const kept = `keeping the current or inherited ACL of ${keptAcls} ${znodes}`;
-      const advice = `To apply the file's open ACLs, ${how}`;
-      output.remark(`warning: ${kept} that ensemble.acl.inherit protects. ${advice}`);
-    }
-    for (const warning of plan.warnings) output.remark(`warning: ${warning}`);
-    for (const path of plan.exposed()) output.remark(`warning: ${describeExposed(path)}`);
+    const howToOpen = options.keepsPresent ? "use setAcl" : "add --allow-open";
+    for (const caveat of describeCaveats(plan, howToOpen)) output.remark(`warning: ${caveat}`);
+    const { created, changed, deleted, unchanged, extra } = plan;
     const counts = { dryRun, created, changed, deleted, unchanged, extra };
     const differingPaths = plan.differingPaths().take(LISTED_MAX).toArray();
     const kept = options.keepsPresent ? { differing: plan.differing, differingPaths } : {};

@@ -3,7 +3,7 @@
  * and goes on only if the changes are still those that the user has seen.
  */
 import { decodeText, formatCount } from "../../base/index.ts";
-import { compareSubtree, importSubtree } from "../../subtree/index.ts";
+import { compareSubtree, importSubtree, targetRootOf } from "../../subtree/index.ts";
 import type { ImportOptions, Subtree } from "../../subtree/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { Comparison, Counts, ImportRequest, Imported } from "../api/imports.ts";
@@ -15,8 +15,6 @@ import { explainBackupError } from "./explain-backup-error.ts";
 import type { Report } from "./job-queue.ts";
 import { parseSubtree } from "./parse-subtree.ts";
 
-/** The default of `ensemble import`. */
-const RAISE_MAX = 1_000_000;
 const DIFFERING_PATHS_MAX = 8;
 
 export async function compareImport(
@@ -77,11 +75,10 @@ async function prepare(
   report(`Reading the ${from.kind}`);
   const subtree = await readSource(request, context);
   const options = {
-    root: path ?? subtree.path,
+    root: path ?? targetRootOf(subtree, context.ensemble.options.chroot ?? ""),
     deletesExtra: mode === "exact",
     keepsPresent: mode === "missing",
     keepsCounters: counters,
-    raiseMax: RAISE_MAX,
   };
   return { subtree, options };
 }

@@ -5,14 +5,18 @@
  */
 import { ZkError, hasCode } from "../../client/index.ts";
 import { ReadBacklog } from "../../recipes/index.ts";
+import { counterOf } from "../../tree/index.ts";
 import { isSameAcl, openAcl } from "../../wire/index.ts";
+import { AclReplaced, type Target } from "../rules/index.ts";
 import { pathAt } from "../subtree-format.ts";
 import { parentSubpath } from "../subtree-table.ts";
+import type { Counters } from "./counters.ts";
+import { HeldCopies } from "./held-copies.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
-import type { PairReader } from "./pair-reader.ts";
-import { planStep, type Pair, type Plan, type Step } from "./plan-step.ts";
+import type { PairReader, SeenPair } from "./pair-reader.ts";
+import { planStep, type Pair, type Plan, type SeenNode, type Step } from "./plan-step.ts";
 import type { Problem } from "./state-format.ts";
 import type { TargetWriter } from "./target-writer.ts";
 
@@ -26,6 +30,8 @@ const refusals = [
 ] as const;
 
 export interface CopierParts {
+  readonly target: Target;
+  readonly counters: Counters;
   readonly reader: PairReader;
   readonly writer: TargetWriter;
   readonly status: MirrorStatus;
@@ -45,31 +51,56 @@ export class Copier {
    * that the copier never writes a part of a transaction ahead of it.
    */
   awaitReplay: (() => Promise<void>) | undefined;
+  /** How many visits were asked for. */
+  requestCount = 0;
   readonly #visits = new Map<string, Visit>();
   /** Paths whose copy may have a stale ACL, each with a token for the latest invalidation. */
   readonly #stale = new Map<string, object>();
   readonly #parts: CopierParts;
-  readonly #backlog = this.#backlogOf((subpath, done) => {
-    const visit: Visit = { replay: "none" };
-    this.#visits.set(subpath, visit);
-    return this.#visit(subpath, visit, done).finally(() => this.#visits.delete(subpath));
-  });
+  readonly #backlog = new ReadBacklog((subpath) => this.#guardedVisit(subpath));
+  /** The paths that wait for the end of the first scan, whose writes they must not overtake. */
+  #waiting: Set<string> | null = new Set();
   /** Paths whose next visit is recursive. */
-  readonly #deep = new Set([""]);
-  /** Paths that could not be created, by the parent that they wait for. */
+  readonly #deep = new Set<string>();
+  /** Paths that could not be written, by the parent that they wait for. */
   readonly #orphans = new Map<string, Set<string>>();
+  readonly #held: HeldCopies;
+  /** Paths whose next refusal is final, because their parent was unlocked if that is possible. */
+  readonly #unlockedFor = new Set<string>();
+  readonly #overQuota = new Set<string>();
+  /** The writer's `freedCount` when those were last tried. */
+  #freedCount = 0;
 
-  /** Begins to visit all paths. */
   constructor(parts: CopierParts) {
     this.#parts = parts;
-    for (const subpath of ["", ...parts.status.problemPaths()]) this.add(subpath);
+    this.#held = new HeldCopies(parts.target.writer);
+    this.retry();
   }
 
   /** @param markStale whether the replay must leave the relative path alone until it is visited. */
   add(subpath: string, markStale = false): void {
     if (!this.#parts.reader.covers(subpath)) return;
     if (markStale) this.#stale.set(subpath, {});
+    if (this.#waiting === null) this.visit(subpath);
+    else this.#waiting.add(subpath);
+  }
+
+  /** Visits a path soon, even during the first scan. */
+  visit(subpath: string): void {
+    this.requestCount += 1;
     this.#backlog.add(subpath, false);
+  }
+
+  /** Ends the first scan. */
+  begin(): void {
+    const waiting = this.#waiting ?? [];
+    this.#waiting = null;
+    for (const subpath of waiting) this.visit(subpath);
+  }
+
+  /** Visits the paths with problems again. */
+  retry(): void {
+    for (const subpath of this.#parts.status.problemPaths()) this.add(subpath);
   }
 
   /** Makes the next visit to a path recursive. */
@@ -97,43 +128,66 @@ export class Copier {
     this.#parts.ending.signal.throwIfAborted();
   }
 
-  /** Finds changes that have no events. It has its own backlog, so that events do not wait. */
-  async rescan(): Promise<void> {
-    const { reader, status } = this.#parts;
-    for (const subpath of status.problemPaths()) this.add(subpath);
-    const scan = this.#backlogOf(async (subpath, done) => {
-      const pair = await reader.read(subpath, done);
-      if (typeof pair === "string") {
-        this.add(subpath);
-        return [];
-      }
-      const { step, conflict } = this.plan(subpath, pair);
-      if (step !== undefined || conflict !== undefined) this.add(subpath);
-      return pair.copy === null ? [] : reader.children(subpath, pair);
+  /**
+   * Does what must follow the other writes: those that needed room in a quota, the counters, and
+   * the ACLs of read-only parents. Call it after `settled`.
+   */
+  async finish(): Promise<void> {
+    const { counters, writer } = this.#parts;
+    if (writer.freedCount !== this.#freedCount) {
+      this.#freedCount = writer.freedCount;
+      await this.#retryOverQuota();
+      counters.retry();
+    }
+    const held = this.#held.paths;
+    if (held.length > 0) {
+      // A copy that was held a moment ago may still have children on their way.
+      await this.awaitReplay?.();
+      await this.settled();
+    }
+    await counters.raise((subpath) => {
+      this.#held.hold(subpath);
+      held.push(subpath);
+      return this.#visitAll([subpath]);
     });
-    scan.add("", false);
-    await scan.settled();
+    if (held.length > 0) await this.#held.release(held, () => this.#visitAll(held));
   }
 
-  #backlogOf(
-    visit: (subpath: string, done: Promise<void>) => Promise<Iterable<string>>,
-  ): ReadBacklog {
-    return new ReadBacklog(async (subpath) => {
-      const { ending } = this.#parts;
-      const done = Promise.withResolvers<undefined>();
-      try {
-        return ending.signal.aborted ? [] : await visit(subpath, done.promise);
-      } catch (error) {
-        ending.abort(error);
-        return [];
-      } finally {
-        done.resolve(undefined);
-      }
-    });
+  /** Stops at the first refusal, so that a quota that is still full costs few writes. */
+  async #retryOverQuota(): Promise<void> {
+    const all = [...this.#overQuota];
+    for (let count = 1; all.length > 0; count *= 2) {
+      const next = all.splice(0, count);
+      const expected = this.#overQuota.size - next.length;
+      for (const subpath of next) this.#overQuota.delete(subpath);
+      await this.#visitAll(next);
+      if (this.#overQuota.size > expected) return;
+    }
+  }
+
+  #visitAll(subpaths: readonly string[]): Promise<void> {
+    for (const subpath of subpaths) this.add(subpath, true);
+    return this.settled();
+  }
+
+  async #guardedVisit(subpath: string): Promise<Iterable<string>> {
+    const { ending } = this.#parts;
+    const done = Promise.withResolvers<undefined>();
+    const visit: Visit = { replay: "none" };
+    this.#visits.set(subpath, visit);
+    try {
+      return ending.signal.aborted ? [] : await this.#visit(subpath, visit, done.promise);
+    } catch (error) {
+      ending.abort(error);
+      return [];
+    } finally {
+      this.#visits.delete(subpath);
+      done.resolve(undefined);
+    }
   }
 
   async #visit(subpath: string, visit: Visit, done: Promise<void>): Promise<Iterable<string>> {
-    const { reader } = this.#parts;
+    const { reader, counters } = this.#parts;
     const isDeep = this.#deep.delete(subpath);
     const orphans = this.#orphans.get(subpath) ?? [];
     this.#orphans.delete(subpath);
@@ -141,17 +195,29 @@ export class Copier {
     const pair = await reader.read(subpath, done);
     if (typeof pair === "string") {
       this.#report(subpath, "unreadable", pair);
-      return [];
+      counters.suspectParentOf(subpath);
+      // No event has told of the changes below it.
+      this.#deep.add(subpath);
+      return [...orphans].filter((orphan) => this.#unlockedFor.has(orphan));
     }
     const { step, conflict } = this.plan(subpath, pair);
     if (step !== undefined || conflict !== undefined) await this.awaitReplay?.();
+    if (visit.replay === "done" && this.#stale.has(subpath)) {
+      // The replay has left the ACL alone, and what was read is out of date.
+      if (isDeep) this.#deep.add(subpath);
+      for (const orphan of orphans) this.#waitFor(subpath, orphan);
+      return [subpath];
+    }
     const { next, hasCopy } =
       visit.replay === "done"
         ? { next: [], hasCopy: true }
         : await this.#follow(subpath, pair, visit);
     const isSettled = !next.includes(subpath) && this.#stale.get(subpath) === staleToken;
     if (isSettled) this.#stale.delete(subpath);
-    if (!hasCopy) return next;
+    if (!hasCopy) {
+      counters.suspectParentOf(subpath);
+      return next;
+    }
     const children = isDeep || pair.copy === null ? await reader.children(subpath, pair) : [];
     return this.#descend([...next, ...orphans], children);
   }
@@ -164,16 +230,29 @@ export class Copier {
     }
   }
 
-  plan(subpath: string, pair: Pair): Plan {
-    const { target, onConflict } = this.#parts.options;
+  /** Plans the next step for what was read on both sides, and notes what must follow it. */
+  plan(subpath: string, pair: SeenPair): Plan {
+    const { original, copy } = pair;
+    const { counters, options } = this.#parts;
+    if (original !== null) {
+      const copied = options.filter.hasAll ? original.stat.numChildren : 0;
+      const reached = copy === null ? copied : counterOf(copy.stat);
+      if (counterOf(original.stat) > reached) counters.suspect(subpath);
+    } else if (copy === null) counters.suspectParentOf(subpath);
+    return this.planStep(subpath, pair, this.#held.keepsOpen(subpath, pair));
+  }
+
+  planStep(subpath: string, pair: Pair, fills = false): Plan {
+    const { target, options } = this.#parts;
     if (subpath === "" && pair.original === null) throw new Interruption("The source was deleted");
-    return pathAt(target.root, subpath) === "/" ? {} : planStep(pair, onConflict);
+    if (pathAt(target.root, subpath) === "/") return {};
+    return planStep(pair, { policy: options.onConflict, writer: target.writer, fills });
   }
 
   /** Follows the plan for a relative path. Returns the paths to visit because of it. */
   async #follow(
     subpath: string,
-    pair: Pair,
+    pair: SeenPair,
     visit: Visit,
   ): Promise<{ next: string[]; hasCopy: boolean }> {
     const { reader, writer, status, options } = this.#parts;
@@ -193,31 +272,54 @@ export class Copier {
       return { next: [], hasCopy: true };
     }
     status.solved(subpath);
+    this.#unlockedFor.delete(subpath);
+    this.#overQuota.delete(subpath);
     if (original === null) {
-      const hasCopy = copy !== null && step === undefined;
+      const hasCopy = copy !== null && step?.type !== "delete";
       return { next: hasCopy ? [] : [parentSubpath(subpath)], hasCopy };
     }
-    // A new copy may have inherited an ACL.
-    const mayInherit = reader.allowsOpen && isSameAcl(original.acl, openAcl);
-    const needsMore =
-      step !== undefined && (copy ? !isSameAcl(original.acl, copy.acl) : mayInherit);
+    // A new copy may have inherited an ACL that it must not keep, such as an interim one.
+    const mayInherit =
+      isSameAcl(original.acl, openAcl) &&
+      (reader.allowsOpen || this.#held.has(parentSubpath(subpath)));
+    const mayDiffer = (acl: SeenNode["acl"]): boolean =>
+      step?.type === "setAcl" || !isSameAcl(original.acl, acl);
+    const needsMore = step !== undefined && (copy ? mayDiffer(copy.acl) : mayInherit);
     return { next: needsMore ? [subpath] : [], hasCopy: true };
   }
 
   #afterFailure(subpath: string, step: Step, error: unknown): string[] {
-    if (step.type === "create" && hasCode(error, "noNode")) {
-      if (subpath === "") throw new Interruption("The parent of the target was deleted");
-      const parent = parentSubpath(subpath);
-      this.#orphans.set(parent, (this.#orphans.get(parent) ?? new Set<string>()).add(subpath));
+    const parent = parentSubpath(subpath);
+    const isOrphan = step.type === "create" && hasCode(error, "noNode");
+    if (isOrphan && subpath === "") throw new Interruption("The parent of the target was deleted");
+    const isLockedOut =
+      ["create", "delete"].includes(step.type) &&
+      hasCode(error, "noAuth") &&
+      subpath !== "" &&
+      !this.#unlockedFor.delete(subpath);
+    if (isLockedOut) {
+      this.#unlockedFor.add(subpath);
+      this.#held.hold(parent);
+      this.#stale.set(parent, {});
+    }
+    if (isOrphan || isLockedOut) {
+      this.#waitFor(parent, subpath);
       return [parent];
     }
+    if (error instanceof AclReplaced && error.isExplained) return [subpath];
     if (hasCode(error, "noNode", "nodeExists", "badVersion", "notEmpty")) {
       this.#deep.add(subpath);
       return [subpath];
     }
-    if (!(error instanceof ZkError) || !hasCode(error, ...refusals)) throw error;
+    const isRefusal = error instanceof ZkError && hasCode(error, ...refusals);
+    if (!isRefusal && !(error instanceof AclReplaced)) throw error;
+    if (hasCode(error, "quotaExceeded")) this.#overQuota.add(subpath);
     this.#report(subpath, "refused", error.message);
     return [];
+  }
+
+  #waitFor(parent: string, subpath: string): void {
+    this.#orphans.set(parent, (this.#orphans.get(parent) ?? new Set<string>()).add(subpath));
   }
 
   #report(subpath: string, kind: Problem["kind"], reason: string): void {

@@ -37,7 +37,11 @@ export interface MirrorOptions {
   readonly acl: readonly Acl[] | null;
   /** Whether to open copies that `ensemble.acl.inherit` protects. `acl` implies it. */
   readonly allowsOpen?: boolean;
-  /** The pause between two comparisons of all nodes. */
+  /** Whether to raise sequence counters to those of the source. @default true */
+  readonly keepsCounters?: boolean;
+  /** The most numbers to skip for a counter at a time. @default as for an import */
+  readonly raiseMax?: number;
+  /** The pause between two searches for changes that no event reports. */
   readonly rescanMs: number;
   /** Whether to end when the target has caught up. */
   readonly isOnce: boolean;

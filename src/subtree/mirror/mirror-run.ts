@@ -4,11 +4,15 @@
  */
 import { setMaxListeners } from "node:events";
 import { messageOf } from "../../base/index.ts";
-import { hasCode, type ChangeSet, type Watcher } from "../../client/index.ts";
+import { hasCode, type ChangeSet, type WatchEventType, type Watcher } from "../../client/index.ts";
 import { Lock, pauseBeforeRetry, unlessAborted, type Hold } from "../../recipes/index.ts";
 import { parentPath } from "../../wire/index.ts";
+import { Target } from "../rules/index.ts";
 import { subpathIn } from "../subtree-format.ts";
-import { Copier } from "./copier.ts";
+import { isTemporaryPath } from "../temporary-names.ts";
+import { checkRoom } from "./check-room.ts";
+import { Copier, type CopierParts } from "./copier.ts";
+import { Counters } from "./counters.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions, Sides } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
@@ -17,12 +21,16 @@ import { PairReader } from "./pair-reader.ts";
 import { ensurePath, prepareTarget } from "./prepare-target.ts";
 import { Replay } from "./replay.ts";
 import { refuseReverseMirror } from "./reverse-mirror.ts";
+import { Scan } from "./scan.ts";
 import type { Origin } from "./state-format.ts";
 import { StoredState } from "./stored-state.ts";
 import { TargetWriter } from "./target-writer.ts";
 
 const MEASURE_MS = 250;
 const PUBLISH_MS = 1000;
+const ENDING_ROUNDS_MAX = 100;
+/** How often a feed confirms its position. The lag depends on that of the source. */
+const PROGRESS_MS = { source: 50, target: 60_000 };
 
 export class MirrorRun {
   readonly #sides: Sides;
@@ -31,6 +39,9 @@ export class MirrorRun {
   readonly #ending = new AbortController();
   /** The paths by which the source is recognised. */
   #landmarks: readonly string[] = [];
+  /** Whether a feed has shown every change of the copies' ACLs since the last scan. */
+  #seesTargetAcls = false;
+  #hasTargetFeed = false;
 
   constructor(sides: Sides, options: MirrorOptions, status: MirrorStatus) {
     this.#sides = sides;
@@ -42,19 +53,22 @@ export class MirrorRun {
 
   /** Resolves when a one-time copy is complete. Otherwise it rejects with the reason of its end. */
   async run(stop: AbortSignal): Promise<void> {
+    // An old ZooKeeper closes the connection at one of these questions, which is no interruption.
+    const { client, root } = this.#sides.target;
+    const target = await unlessAborted(stop, Target.open(client, root));
     for (const name of ["source", "target"] as const) {
       const lost = (): void => this.#interrupt(`The connection to the ${name} was lost`);
       this.#atEnd(this.#sides[name].client.onState(lost));
     }
     try {
-      await unlessAborted(stop, unlessAborted(this.#ending.signal, this.#work()));
+      await unlessAborted(stop, unlessAborted(this.#ending.signal, this.#work(target)));
     } finally {
       this.#interrupt("The run has ended");
     }
   }
 
-  async #work(): Promise<void> {
-    const { target } = this.#sides;
+  async #work(target: Target): Promise<void> {
+    const { source } = this.#sides;
     const options = this.#options;
     const status = this.#status;
     const ending = this.#ending;
@@ -69,37 +83,58 @@ export class MirrorRun {
     // With filters, each direction may have its own part of the subtree.
     if (origin.isWhole) await refuseReverseMirror(this.#sides);
     const fence = { lockNode, switchVersion, signal: ending.signal };
-    const writer = new TargetWriter(state, target.root, fence);
-    // The copier begins with all paths, so it needs no earlier events.
-    let copier: Copier | null = null;
-    const changes = options.isOnce ? null : await this.#openChanges();
-    const reader = new PairReader(this.#sides, state, options, status);
+    const writer = new TargetWriter(state, target, fence);
+    const reader = new PairReader(source, target, state, options, status);
+    const basics = { target, reader, writer, status, options, ending };
+    const counters = new Counters(basics, source);
+    const parts = { ...basics, counters };
+    const copier = new Copier(parts);
+    // The first scan reads all paths, so it needs no earlier events.
+    const [changes, targetChanges] = await Promise.all([
+      this.#openChanges("source"),
+      options.isOnce ? null : this.#openChanges("target"),
+    ]);
     const [progress] = await Promise.all([
       state.read("progress"),
       ensurePath(target.client, parentPath(target.root), reader),
-      this.#watch("source", (subpath) => {
-        if (changes === null) copier?.add(subpath);
+      this.#watch("source", (subpath, type) => {
+        if (changes !== null) return;
+        copier.add(subpath);
+        if (type === "nodeCreated") counters.suspectParentOf(subpath);
       }),
       this.#watch("target", (subpath) => {
-        if (!writer.takeEcho(subpath)) copier?.add(subpath);
+        if (!writer.takeEcho(subpath) && !isTemporaryPath(subpath)) copier.add(subpath);
       }),
     ]);
     await this.#recordSource(state, writer);
     ending.signal.throwIfAborted();
     status.tookOver(progress.value);
-    const parts = { reader, writer, status, options, ending };
-    copier = new Copier(parts);
     const replay = changes === null ? null : new Replay(parts, copier);
-    if (changes !== null) replay?.follow(changes).catch((error: unknown) => this.#fail(error));
-    await this.#replicate(copier, replay, state, writer);
+    const fail = (error: unknown): void => this.#fail(error);
+    if (changes !== null) replay?.follow(changes).catch(fail);
+    if (targetChanges !== null) this.#followTargetAcls(targetChanges, copier).catch(fail);
+    await this.#replicate(parts, copier, replay, state);
   }
 
-  /** Returns the source's transactions from now on; null if it does not send them. */
-  async #openChanges(): Promise<AsyncIterable<ChangeSet> | null> {
-    const { client, root } = this.#sides.source;
+  /** A changed ACL triggers no watch. */
+  async #followTargetAcls(sets: AsyncIterable<ChangeSet>, copier: Copier): Promise<void> {
+    this.#hasTargetFeed = this.#seesTargetAcls = true;
+    for await (const { changes, hasHidden } of sets) {
+      if (hasHidden) this.#seesTargetAcls = false;
+      for (const { type, path } of changes) {
+        const subpath = type === "setAcl" ? subpathIn(this.#sides.target.root, path) : null;
+        if (subpath !== null) copier.add(subpath);
+      }
+    }
+  }
+
+  /** Returns one side's transactions from now on; null if it does not send them. */
+  async #openChanges(name: keyof Sides): Promise<AsyncIterable<ChangeSet> | null> {
+    const { client, root } = this.#sides[name];
     await client.sync();
     const { signal } = this.#ending;
-    const changes = client.changes(root, { after: client.lastZxidSeen, progressMs: 50, signal });
+    const progressMs = PROGRESS_MS[name];
+    const changes = client.changes(root, { after: client.lastZxidSeen, progressMs, signal });
     this.#atEnd(() => void changes.return());
     try {
       const first = await changes.next();
@@ -121,12 +156,12 @@ export class MirrorRun {
   }
 
   async #replicate(
+    parts: CopierParts,
     copier: Copier,
     replay: Replay | null,
     state: StoredState,
-    writer: TargetWriter,
   ): Promise<void> {
-    const status = this.#status;
+    const { status, writer } = parts;
     const { client } = this.#sides.source;
     const awaitReplay = async (): Promise<void> => replay?.reach(client.lastZxidSeen);
     const publish = (): Promise<void> =>
@@ -138,11 +173,16 @@ export class MirrorRun {
         await awaitReplay();
         await replay?.findHidden();
         await copier.settled();
+        await copier.finish();
       });
     void this.#repeat(PUBLISH_MS, publish);
+    await checkRoom(this.#sides.source, parts);
+    await new Scan(parts, copier, "first").run();
+    copier.begin();
     await catchUp();
     if (replay !== null) copier.awaitReplay = awaitReplay;
     replay?.beginAfter(client.lastZxidSeen);
+    if (this.#options.isOnce && replay !== null) await this.#endExactly(parts, copier, replay);
     await publish();
     this.#ending.signal.throwIfAborted();
     if (this.#options.isOnce) return;
@@ -150,9 +190,37 @@ export class MirrorRun {
     void this.#repeat(MEASURE_MS, catchUp);
     await this.#repeat(this.#options.rescanMs, async () => {
       await this.#recordSource(state, writer);
-      await copier.rescan();
+      await this.#rescan(parts, copier, replay);
     });
     throw this.#ending.signal.reason as unknown;
+  }
+
+  /**
+   * Leaves the target in a state that the source has had. That holds between two replayed
+   * transactions, once the copier has nothing to do and the replay has passed all that it has read.
+   */
+  async #endExactly(parts: CopierParts, copier: Copier, replay: Replay): Promise<void> {
+    for (let round = 0; round < ENDING_ROUNDS_MAX; round++) {
+      const { requestCount } = copier;
+      await copier.settled();
+      await copier.finish();
+      await replay.reach(this.#sides.source.client.lastZxidSeen);
+      if (parts.status.problemPaths().length > 0) return;
+      if (!(await replay.endIf(() => copier.requestCount === requestCount))) continue;
+      await parts.counters.raise(() => Promise.resolve());
+      return;
+    }
+    throw this.#unfinished("ACLs or read-only znodes keep changing, so the copy is not consistent");
+  }
+
+  /** Tries the problems again, and scans for the changes that neither side's feed covers. */
+  async #rescan(parts: CopierParts, copier: Copier, replay: Replay | null): Promise<void> {
+    copier.retry();
+    parts.counters.retry();
+    const needsSource = replay?.takeHidden() ?? true;
+    if (!needsSource && this.#seesTargetAcls) return;
+    this.#seesTargetAcls = this.#hasTargetFeed;
+    await new Scan(parts, copier, needsSource ? "both" : "target").run();
   }
 
   async #readOrigin(): Promise<Origin> {
@@ -181,7 +249,7 @@ export class MirrorRun {
     this.#atEnd(() => state.client.removeWatcher(state.pathOf("switch"), watch));
     this.#ending.signal.throwIfAborted();
     if (!value.isStopped) return stat.version;
-    if (this.#options.isOnce) throw this.#cannotBegin("run 'ensemble mirror resume' first");
+    if (this.#options.isOnce) throw this.#unfinished("run 'ensemble mirror resume' first");
     this.#status.enter("stopped");
     return unlessAborted(this.#ending.signal, new Promise<never>(() => undefined));
   }
@@ -192,7 +260,7 @@ export class MirrorRun {
     const free = await lock.tryAcquire({ signal });
     if (free === null) {
       if (this.#options.isOnce && !this.#status.wasActive) {
-        throw this.#cannotBegin("another process holds its lock");
+        throw this.#unfinished("another process holds its lock");
       }
       this.#status.enter("standby");
     }
@@ -203,7 +271,10 @@ export class MirrorRun {
     return hold;
   }
 
-  async #watch(name: keyof Sides, onChange: (subpath: string) => void): Promise<void> {
+  async #watch(
+    name: keyof Sides,
+    onChange: (subpath: string, type: WatchEventType) => void,
+  ): Promise<void> {
     const { client, root } = this.#sides[name];
     const watcher: Watcher = ({ type, path }) => {
       // This event comes before any answer that shows a recreated source.
@@ -211,7 +282,7 @@ export class MirrorRun {
         this.#interrupt(`'${path}' was deleted at the source`);
       }
       const subpath = subpathIn(root, path);
-      if (subpath !== null) onChange(subpath);
+      if (subpath !== null) onChange(subpath, type);
     };
     try {
       await client.addWatch(root, watcher, { recursive: true });
@@ -233,7 +304,7 @@ export class MirrorRun {
     }
   }
 
-  #cannotBegin(reason: string): MirrorError {
+  #unfinished(reason: string): MirrorError {
     const { root } = this.#sides.target;
     return new MirrorError("unfinished", `Cannot run the mirror into '${root}' once: ${reason}`);
   }

@@ -129,8 +129,14 @@ export class MirrorStatus {
     if (problem !== undefined) this.#onEvent({ event: "solved", path: problem.path });
   }
 
+  /** Returns the relative paths of the znodes that are not copied as they should be. */
   problemPaths(): string[] {
-    return [...this.#problems.keys()];
+    return [...this.#problems.keys()].filter((key) => !key.endsWith("/"));
+  }
+
+  /** Returns the relative paths of those whose counter is behind. See `counterKey`. */
+  counterPaths(): string[] {
+    return [...this.#problems.keys()].flatMap((key) => (key.endsWith("/") ? key.slice(0, -1) : []));
   }
 
   progress(): Progress {
@@ -157,6 +163,11 @@ export class MirrorStatus {
         : "The mirror is starting",
     ];
   }
+}
+
+/** Stands for a relative path in the problem of its counter, which is separate from its own. */
+export function counterKey(subpath: string): string {
+  return `${subpath}/`;
 }
 
 export function secondsSince(timeMs: number | null, clock: Clock): number | null {

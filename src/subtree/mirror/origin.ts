@@ -50,7 +50,8 @@ export async function hasLandmark(client: EnsembleClient, { landmarks }: Origin)
   return stats.some((stat, at) => stat && creationIdOf(stat) === landmarks[at]!.birth);
 }
 
-function statOf(client: EnsembleClient, path: string): Promise<Stat | null> {
+/** Returns null for a znode that is missing or unreadable. */
+export function statOf(client: EnsembleClient, path: string): Promise<Stat | null> {
   return orNull(client.exists(path), "noAuth");
 }
 

@@ -1,9 +1,9 @@
 /** Reads a relative path from the source and the target concurrently. */
 import { hasCode } from "../../client/index.ts";
 import { childrenOf, orNull } from "../../recipes/index.ts";
-import type { Acl } from "../../wire/index.ts";
-import { protectAcls, type AclChange } from "../protection.ts";
+import { openAcl, parentPath, type Acl } from "../../wire/index.ts";
 import { isHidden } from "../read-subtree.ts";
+import { lastingAcl, type AclChange, type AclsByPath, type Target } from "../rules/index.ts";
 import { pathAt } from "../subtree-format.ts";
 import type { MirrorOptions, Side, Sides } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
@@ -19,9 +19,20 @@ const TOO_LARGE = "its value is too large";
 /** Why a node cannot be read. Such a node never counts as missing. */
 type ReadFailure = string;
 
-type SeenPair = Pair & { readonly original: SeenNode | null };
+export type SeenPair = Pair & {
+  readonly original: SeenNode | null;
+  /** Whether the servers will give a new copy an ACL that the mirror could not read. */
+  readonly inherits?: boolean;
+};
+
+/** A copy that is not written yet. So it has no children, and they have no receipts. */
+export interface NewParent {
+  /** Undefined if it inherits an ACL. */
+  readonly acl: readonly Acl[] | undefined;
+}
 
 export class PairReader {
+  readonly #target: Target;
   readonly #sides: Sides;
   readonly #state: StoredState;
   readonly #options: MirrorOptions;
@@ -31,8 +42,15 @@ export class PairReader {
   /** Whether the user has asked for the ACLs to be applied even where they open protected nodes. */
   readonly allowsOpen: boolean;
 
-  constructor(sides: Sides, state: StoredState, options: MirrorOptions, status: MirrorStatus) {
-    this.#sides = sides;
+  constructor(
+    source: Side,
+    target: Target,
+    state: StoredState,
+    options: MirrorOptions,
+    status: MirrorStatus,
+  ) {
+    this.#sides = { source, target };
+    this.#target = target;
     this.#state = state;
     this.#options = options;
     this.#status = status;
@@ -52,12 +70,16 @@ export class PairReader {
    *
    * @param done resolves when the caller no longer holds the result.
    */
-  async read(subpath: string, done: Promise<void>): Promise<SeenPair | ReadFailure> {
+  async read(
+    subpath: string,
+    done: Promise<void>,
+    parent?: NewParent,
+  ): Promise<SeenPair | ReadFailure> {
     const { source } = this.#sides;
     const readBoth = (bytesMax: number) =>
       Promise.all([
         readNode(source, subpath, this.#options.acl, bytesMax),
-        this.readCopy(subpath, bytesMax),
+        parent ? { copy: null, receipt: null } : this.readCopy(subpath, { bytesMax }),
       ]);
     let [node, found] = await readBoth(SMALL_BYTES);
     if (node === TOO_LARGE || found === TOO_LARGE) {
@@ -69,34 +91,46 @@ export class PairReader {
     if (node?.stat.ephemeralOwner !== 0n) return { original: null, ...found };
     const path = pathAt(this.#sides.target.root, subpath);
     // The mirror never writes to "/".
-    const kept = await this.protect(
-      path === "/" ? [] : [{ path, acl: node.acl, old: found.copy?.acl }],
-    );
-    return { original: { ...node, acl: kept.get(path) ?? node.acl }, ...found };
+    const old = found.copy ? lastingAcl(found.copy.acl) : undefined;
+    const changes = path === "/" ? [] : [{ path, acl: node.acl, old }];
+    const get = (at: string) => (at === parentPath(path) ? parent?.acl : undefined);
+    const kept = await this.storedAcls(changes, parent && { get, set: () => undefined });
+    const acl = kept.get(path);
+    return { original: { ...node, acl: acl ?? node.acl }, ...found, inherits: acl === openAcl };
   }
 
   /** Returns the ACLs that replace the source's, by path at the target, and warns. */
-  async protect(changes: readonly AclChange[]): Promise<Map<string, readonly Acl[]>> {
-    const { client, root } = this.#sides.target;
-    const { kept, exposed } = await protectAcls(client, root, this.allowsOpen ? [] : changes);
-    for (const path of kept.keys()) this.#status.warn("protected", path);
-    for (const path of exposed) this.#status.warn("exposed", path);
-    return kept;
+  async storedAcls(
+    changes: readonly AclChange[],
+    decided?: AclsByPath,
+  ): Promise<Map<string, readonly Acl[]>> {
+    const { allowsOpen } = this;
+    const stored = await this.#target.storedAcls(changes, { allowsOpen, decided });
+    for (const path of stored.kept.keys()) this.#status.warn("protected", path);
+    for (const path of stored.exposed) this.#status.warn("exposed", path);
+    return new Map([...stored.imposed, ...stored.kept]);
   }
 
   async readCopy(
     subpath: string,
-    bytesMax = Infinity,
+    { bytesMax = Infinity, withData = true } = {},
   ): Promise<Omit<Pair, "original"> | ReadFailure> {
+    const { target } = this.#sides;
     const [copy, receipt] = await Promise.all([
-      readNode(this.#sides.target, subpath, null, bytesMax),
+      withData ? readNode(target, subpath, null, bytesMax) : readStat(target, subpath),
       this.#state.readReceipt(subpath),
     ]);
     return typeof copy === "string" ? copy : { copy, receipt };
   }
 
   /** Returns the covered paths of the children on either side. */
-  async children(subpath: string, { original, copy }: SeenPair): Promise<Iterable<string>> {
+  async children(subpath: string, pair: SeenPair): Promise<Iterable<string>> {
+    const names = await this.childNames(subpath, pair);
+    return this.#unpack(subpath, Buffer.from(names.concat("").join("/")));
+  }
+
+  /** Returns the names of the children on either side, also of those that are not covered. */
+  async childNames(subpath: string, { original, copy }: SeenPair): Promise<string[]> {
     const list = async (
       { client, root }: Side,
       node: SeenNode | null,
@@ -109,7 +143,7 @@ export class PairReader {
     const [originals, copies] = await Promise.all([list(source, original), list(target, copy)]);
     const extra = new Set(copies);
     for (const name of originals) extra.delete(name);
-    return this.#unpack(subpath, Buffer.from(originals.concat([...extra], "").join("/")));
+    return originals.concat([...extra]);
   }
 
   /** Hundreds of listings may wait, so their names are kept off the heap. Each ends with "/". */
@@ -120,6 +154,25 @@ export class PairReader {
       if (this.covers(child)) yield child;
     }
   }
+}
+
+/** Leaves out the value. */
+async function readStat(
+  { client, root }: Side,
+  subpath: string,
+): Promise<SeenNode | ReadFailure | null> {
+  try {
+    return { ...(await client.getAcl(pathAt(root, subpath))), data: null };
+  } catch (error) {
+    return explainRead(error);
+  }
+}
+
+/** Returns null for a missing node. */
+function explainRead(error: unknown): ReadFailure | null {
+  if (hasCode(error, "noNode")) return null;
+  if (hasCode(error, "noAuth")) return "the mirror needs the READ permission";
+  throw error;
 }
 
 async function readNode(
@@ -143,8 +196,6 @@ async function readNode(
       }
     }
   } catch (error) {
-    if (hasCode(error, "noNode")) return null;
-    if (hasCode(error, "noAuth")) return "the mirror needs the READ permission";
-    throw error;
+    return explainRead(error);
   }
 }

@@ -1,5 +1,6 @@
 /** Compares a node with its copy and decides on the next step. It does no I/O. */
-import { Perms, isSameAcl, isSameId, type Acl, type Id, type Stat } from "../../wire/index.ts";
+import { Perms, type Acl, type Stat } from "../../wire/index.ts";
+import { FILL_PERMS, interimAcl, lastingAcl, type Identity } from "../rules/index.ts";
 import type { ConflictPolicy } from "./mirror-options.ts";
 import type { Receipt } from "./state-format.ts";
 import type { Found } from "./stored-state.ts";
@@ -37,56 +38,62 @@ export interface Plan {
   readonly conflict?: string;
 }
 
-export function planStep({ original, copy, receipt }: Pair, policy: ConflictPolicy): Plan {
+export interface Conditions {
+  readonly policy: ConflictPolicy;
+  readonly writer: Identity;
+  /** Whether the writer must be able to write the copy's children after this step. */
+  readonly fills: boolean;
+}
+
+export function planStep({ original, copy, receipt }: Pair, conditions: Conditions): Plan {
+  const { policy, writer, fills } = conditions;
   if (copy === null) {
-    if (original !== null) return { step: { type: "create", original } };
-    return receipt === null ? {} : { step: { type: "forget" } };
+    if (original === null) return receipt === null ? {} : { step: { type: "forget" } };
+    const transition = { before: undefined, after: original.acl, needs: fills ? FILL_PERMS : 0 };
+    const acl = interimAcl(transition, writer) ?? original.acl;
+    return { step: { type: "create", original: { data: original.data, acl } } };
   }
   const { stat } = copy;
   if (stat.ephemeralOwner !== 0n) return { conflict: "it is an ephemeral znode at the target" };
-  const step: Step | null = original === null ? { type: "delete", stat } : change(original, copy);
-  // The deletion of the last child leads back to this node.
-  const plan = step === null || (step.type === "delete" && stat.numChildren > 0) ? {} : { step };
-  if (receipt !== null && proves(receipt, stat)) return plan;
+  const isOwn = isProven({ copy, receipt });
+  const mayWrite = isOwn || policy === "overwrite";
+  if (original === null && stat.numChildren > 0 && mayWrite) {
+    // The deletion of the last child leads back to this node.
+    const step = change({ ...copy, acl: lastingAcl(copy.acl) }, copy, conditions);
+    return step ? { step } : {};
+  }
+  const step: Step | null =
+    original === null
+      ? { type: "delete", stat }
+      : change(original, copy, { ...conditions, fills: fills && mayWrite });
+  if (isOwn) return step === null ? {} : { step };
   if (step === null) {
     return receipt !== null || policy === "overwrite" ? { step: { type: "adopt", stat } } : {};
   }
   const conflict =
     receipt === null ? "the mirror did not write it" : "another client changed the copy";
-  if (policy !== "overwrite") return { conflict };
-  return "step" in plan ? { step, conflict } : {};
+  return mayWrite ? { step, conflict } : { conflict };
 }
 
-function proves({ value, stat }: Found<Receipt>, copy: Stat): boolean {
-  const mzxid = value.mzxid ?? String(stat.mzxid);
+/** Whether a copy is as the mirror has written it. */
+export function isProven({ copy, receipt }: Omit<Pair, "original">): boolean {
+  if (copy === null || receipt === null) return false;
+  const mzxid = receipt.value.mzxid ?? String(receipt.stat.mzxid);
   // Versions have 32 bits, and wrap around.
-  return String(copy.mzxid) === mzxid && ((copy.aversion - value.aversion) | 0) <= 0;
+  const foreignAcls = (copy.stat.aversion - receipt.value.aversion) | 0;
+  return String(copy.stat.mzxid) === mzxid && foreignAcls <= 0;
 }
 
-/**
- * No request sets data and ACL together. Former readers must not see the new data, and new readers
- * must not see the former data. So the data changes under an ACL of those who may read both. If
- * there is nobody, the ACL changes while the node is empty.
- */
-function change(original: Original, { data, acl, stat }: SeenNode): Step | null {
-  const setAcl: Step = { type: "setAcl", stat, acl: original.acl };
-  const setData: Step = { type: "setData", stat, data: original.data };
+/** Returns the next of up to three steps: an interim ACL, the data, and the copy's own ACL. */
+function change(original: Original, copy: SeenNode, { writer, fills }: Conditions): Step | null {
+  const { acl, stat } = copy;
   const empty = Buffer.alloc(0);
-  const isSameData = (data ?? empty).equals(original.data ?? empty);
-  if (isSameAcl(acl, original.acl)) return isSameData ? null : setData;
-  if (isSameData) return setAcl;
-  const shared = [...acl, ...original.acl].filter(
-    (entry) => !reveals(entry) || (maySee(acl, entry.id) && maySee(original.acl, entry.id)),
-  );
-  if (shared.some(reveals)) return isSameAcl(shared, acl) ? setData : { ...setAcl, acl: shared };
-  return (data ?? empty).length === 0 ? setAcl : { ...setData, data: empty };
-}
-
-/** An administrator counts as a reader, because it can give itself the permission. */
-function reveals({ perms }: Acl): boolean {
-  return (perms & (Perms.read | Perms.admin)) !== 0;
-}
-
-function maySee(acl: readonly Acl[], who: Id): boolean {
-  return acl.filter(reveals).some(({ id }) => id.scheme === "world" || isSameId(id, who));
+  const isSameData = (copy.data ?? empty).equals(original.data ?? empty);
+  const needs = (isSameData ? 0 : Perms.write) | (fills ? FILL_PERMS : 0);
+  const interim = interimAcl({ before: acl, after: original.acl, needs }, writer);
+  if (interim !== null) return { type: "setAcl", stat, acl: interim };
+  if (!isSameData) return { type: "setData", stat, data: original.data };
+  const isTooEarly = fills && !writer.may(original.acl, FILL_PERMS);
+  if (isTooEarly || writer.isStoredAs(original.acl, acl)) return null;
+  return { type: "setAcl", stat, acl: original.acl };
 }

@@ -40,7 +40,7 @@ export async function ensurePath(
 ): Promise<void> {
   if (await hasNode(client, path)) return;
   await ensurePath(client, parentPath(path), reader);
-  await reader.protect([{ path, acl: openAcl }]);
+  await reader.storedAcls([{ path, acl: openAcl }]);
   await orNull(client.create(path, ""), "nodeExists");
 }
 

@@ -5,12 +5,14 @@
  */
 import { MultiError, hasCode, type ChangeSet } from "../../client/index.ts";
 import { unlessAborted } from "../../recipes/index.ts";
-import { isSameAcl, type Change } from "../../wire/index.ts";
+import { isSameAcl, openAcl, type Change } from "../../wire/index.ts";
 import { isHidden } from "../read-subtree.ts";
+import { FILL_PERMS } from "../rules/index.ts";
 import { pathAt, subpathIn } from "../subtree-format.ts";
 import { parentSubpath } from "../subtree-table.ts";
 import type { Copier, CopierParts } from "./copier.ts";
 import type { Pair } from "./plan-step.ts";
+import { Scan } from "./scan.ts";
 import type { PathStep } from "./target-writer.ts";
 
 /** Size limits of a batch. */
@@ -41,6 +43,10 @@ export class Replay {
   /** The copier deals with the transactions up to this one; null for all. */
   #fromZxid: bigint | null = null;
   #doneZxid = -1n;
+  /** By parent, the creations of the present batch that are not repeated yet. */
+  readonly #births = new Map<string, number>();
+  /** Runs between two batches. */
+  #interlude: (() => Promise<void>) | undefined;
   #hasHidden = false;
   #searchAtMs = 0;
   #reaching: { readonly zxid: bigint; readonly resolve: () => void }[] = [];
@@ -74,25 +80,51 @@ export class Replay {
     await unlessAborted(this.#parts.ending.signal, reached);
   }
 
+  /** Ends the replay between two transactions if `mayEnd` agrees there, and returns its answer. */
+  endIf(mayEnd: () => boolean): Promise<boolean> {
+    const answer = new Promise<boolean>((resolve) => {
+      this.#interlude = () => {
+        this.#interlude = undefined;
+        const ends = mayEnd();
+        resolve(ends);
+        return ends ? new Promise(() => undefined) : Promise.resolve();
+      };
+    });
+    this.#working ??= this.#work();
+    return unlessAborted(this.#parts.ending.signal, answer);
+  }
+
+  /** Whether the source has left out changes since the last search for them. */
+  takeHidden(): boolean {
+    const hasHidden = this.#hasHidden;
+    this.#hasHidden = false;
+    return hasHidden;
+  }
+
   /** Looks for the nodes whose changes the source has left out, unless problems are reported. */
   async findHidden(): Promise<void> {
     const startMs = performance.now();
     const isKnown = this.#parts.status.problemPaths().length > 0;
     if (!this.#hasHidden || isKnown || startMs < this.#searchAtMs) return;
     this.#hasHidden = false;
-    await this.#copier.rescan();
+    await new Scan(this.#parts, this.#copier, "both").run();
     this.#searchAtMs = startMs + (performance.now() - startMs) / SEARCH_SHARE;
   }
 
   async #work(): Promise<void> {
     try {
       do {
+        if (this.#interlude) await this.#interlude();
         const { outcomes, zxid } = this.#takeGroup();
         await this.#repeat(outcomes);
+        for (const [parent, count] of this.#births) {
+          if (count > 0) this.#parts.counters.suspect(parent);
+        }
+        this.#births.clear();
         this.#doneZxid = zxid;
         for (const one of this.#reaching) if (one.zxid <= zxid) one.resolve();
         this.#reaching = this.#reaching.filter((one) => one.zxid > zxid);
-      } while (this.#waiting.length > 0);
+      } while (this.#waiting.length > 0 || this.#interlude);
     } catch (error) {
       this.#parts.ending.abort(error);
     }
@@ -117,7 +149,9 @@ export class Replay {
 
   #note(change: Change, isOwn: boolean, outcomes: Map<string, Outcome>): void {
     const subpath = subpathIn(this.#parts.options.source.root, change.path);
-    if (subpath === null || !this.#parts.reader.covers(subpath)) return;
+    if (subpath === null) return;
+    if (change.type === "create") this.#countBirth(subpath, 1);
+    if (!this.#parts.reader.covers(subpath)) return;
     if (!isOwn || change.type === "setAcl") {
       // The previous ACL may have hidden changes below this znode.
       if (change.type === "setAcl") this.#copier.markRecursive(subpath);
@@ -134,6 +168,11 @@ export class Replay {
     }
   }
 
+  #countBirth(subpath: string, count: number): void {
+    const parent = parentSubpath(subpath);
+    if (subpath !== "") this.#births.set(parent, (this.#births.get(parent) ?? 0) + count);
+  }
+
   async #repeat(outcomes: ReadonlyMap<string, Outcome>): Promise<void> {
     const { reader, writer, status, options } = this.#parts;
     const subpaths = [...outcomes].sort(([one], [other]) => (one < other ? -1 : 1));
@@ -147,14 +186,18 @@ export class Replay {
       if (steps === null) this.#copier.add(subpath, outcome.last?.type !== "setData");
       else plans.set(subpath, steps);
     }
+    const opened: string[] = [];
     for (;;) {
       const all = [...plans.values()].flat();
       const isDeletion = ({ step }: PathStep): boolean => step.type === "delete";
       const steps = [...all.filter(isDeletion), ...all.filter((one) => !isDeletion(one)).reverse()];
       try {
-        if (steps.length > 0) await writer.executeAll(await this.#protect(steps));
+        if (steps.length > 0) await writer.executeAll(await this.#withStoredAcls(steps));
         for (const { subpath, step, conflict } of steps) {
           status.wrote(step.type, pathAt(options.target.root, subpath), conflict);
+          if (step.type !== "create") continue;
+          this.#countBirth(subpath, -1);
+          if (reader.allowsOpen && isSameAcl(step.original.acl, openAcl)) opened.push(subpath);
         }
         break;
       } catch (error) {
@@ -170,14 +213,17 @@ export class Replay {
       }
     }
     for (const subpath of plans.keys()) this.#copier.replayed(subpath);
+    // Such a copy may have inherited an ACL.
+    if (opened.length === 0 || !(await this.#parts.target.isProtected())) return;
+    for (const subpath of opened) this.#copier.add(subpath, true);
   }
 
-  async #protect(steps: readonly PathStep[]): Promise<PathStep[]> {
+  async #withStoredAcls(steps: readonly PathStep[]): Promise<PathStep[]> {
     const { root } = this.#parts.options.target;
     const creates = steps.flatMap(({ subpath, step }) =>
       step.type === "create" ? { path: pathAt(root, subpath), acl: step.original.acl } : [],
     );
-    const kept = await this.#parts.reader.protect(creates);
+    const kept = await this.#parts.reader.storedAcls(creates);
     return steps.map(({ step, ...rest }) => {
       const acl = kept.get(pathAt(root, rest.subpath));
       if (step.type !== "create" || acl === undefined) return { ...rest, step };
@@ -198,12 +244,12 @@ export class Replay {
     if (copy !== null && (wasDeleted || last === null)) {
       const numChildren = copy.stat.numChildren - (deletedChildren.get(subpath) ?? 0);
       const emptied = { ...copy, stat: { ...copy.stat, numChildren } };
-      const { step, conflict } = this.#copier.plan(subpath, {
+      const { step, conflict } = this.#copier.planStep(subpath, {
         original: null,
         copy: emptied,
         receipt,
       });
-      if (step === undefined) return null;
+      if (step?.type !== "delete") return null;
       steps.push({ subpath, step, conflict, hasReceipt: receipt !== null });
       deletedChildren.set(
         parentSubpath(subpath),
@@ -211,13 +257,20 @@ export class Replay {
       );
       [copy, receipt] = [null, null];
     }
-    const acl = this.#parts.options.acl ?? (last?.type === "create" ? last.acl : copy?.acl);
+    const { options, target } = this.#parts;
+    const asked = options.acl ?? (last?.type === "create" ? last.acl : copy?.acl);
     if (last === null) return steps;
-    if (acl === undefined || acl.some(isHidden)) return null;
+    if (asked === undefined || asked.some(isHidden)) return null;
+    const acl = target.tenants.imposedAcl(pathAt(target.root, subpath), asked) ?? asked;
+    // A read-only parent needs an interim ACL, which no transaction can take back.
+    if (copy === null && this.#births.has(subpath) && !target.writer.may(acl, FILL_PERMS)) {
+      return null;
+    }
     if (copy === null ? last.type !== "create" : !isSameAcl(acl, copy.acl)) return null;
     const original = { data: last.data, acl };
-    const { step, conflict } = this.#copier.plan(subpath, { original, copy, receipt });
+    const { step, conflict } = this.#copier.planStep(subpath, { original, copy, receipt });
     if (step === undefined) return conflict === undefined ? steps : null;
+    if (step.type === "setAcl") return null;
     return [...steps, { subpath, step, conflict, hasReceipt: receipt !== null }];
   }
 }

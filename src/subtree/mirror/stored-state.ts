@@ -5,8 +5,8 @@ import type { EnsembleClient, ReadOptions, TransactionOp } from "../../client/in
 import { orNull } from "../../recipes/index.ts";
 import { publicPerms } from "../../tree/index.ts";
 import { Perms, openAcl, type Acl, type Stat } from "../../wire/index.ts";
-import { isProtected } from "../protection.ts";
 import { hasNode, isHidden } from "../read-subtree.ts";
+import { isProtected } from "../rules/index.ts";
 import { MirrorError } from "./mirror-error.ts";
 import type { Side } from "./mirror-options.ts";
 import { STATES_PATH, decodeStored, encodeStored } from "./state-format.ts";

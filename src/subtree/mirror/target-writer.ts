@@ -2,7 +2,8 @@
  * Writes to the target. Each transaction checks that this process still has the lock and that
  * nobody has stopped the mirror. It changes a node together with its receipt.
  */
-import { MultiError, type TransactionOp } from "../../client/index.ts";
+import { MultiError, hasCode, type TransactionOp, type ZkError } from "../../client/index.ts";
+import type { Target } from "../rules/index.ts";
 import { pathAt } from "../subtree-format.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { Step } from "./plan-step.ts";
@@ -26,16 +27,18 @@ export interface PathStep {
 }
 
 export class TargetWriter {
+  /** Counts the writes that have freed quota. */
+  freedCount = 0;
   readonly #state: StoredState;
-  readonly #root: string;
+  readonly #target: Target;
   readonly #signal: AbortSignal;
   readonly #checks: readonly TransactionOp[];
   /** Paths with a write in flight whose event has not arrived. */
   readonly #echoes = new Set<string>();
 
-  constructor(state: StoredState, root: string, { lockNode, switchVersion, signal }: Fence) {
+  constructor(state: StoredState, target: Target, { lockNode, switchVersion, signal }: Fence) {
     this.#state = state;
-    this.#root = root;
+    this.#target = target;
     this.#signal = signal;
     this.#checks = [
       { type: "check", path: lockNode, version: -1 },
@@ -63,13 +66,13 @@ export class TargetWriter {
     }
   }
 
-  /** @throws ZkError when the target rejects the step, or the copy has changed meanwhile. */
+  /** @throws ZkError when the target rejects the step, or the copy has changed; AclReplaced. */
   async execute(subpath: string, step: Step, hasReceipt: boolean): Promise<void> {
     await this.executeAll([{ subpath, step, hasReceipt }]);
     if (step.type !== "setAcl") return;
     // A transaction cannot set an ACL. This request is bound to the session that has the lock.
     this.#signal.throwIfAborted();
-    await this.#state.client.setAcl(pathAt(this.#root, subpath), step.acl, step.stat.aversion);
+    await this.#target.setAcl(pathAt(this.#target.root, subpath), step.acl, step.stat.aversion);
   }
 
   /** Executes steps in one transaction, which sets no ACL. @throws as `execute` does. */
@@ -79,13 +82,14 @@ export class TargetWriter {
     }
     try {
       await this.commit(...steps.flatMap((step) => this.#opsOf(step)));
+      if (steps.some(({ step }) => shrinks(step))) this.freedCount += 1;
     } finally {
       for (const { subpath } of steps) this.#echoes.delete(subpath);
     }
   }
 
   #opsOf({ subpath, step, hasReceipt }: PathStep): TransactionOp[] {
-    const path = pathAt(this.#root, subpath);
+    const path = pathAt(this.#target.root, subpath);
     const receiptPath = this.#state.receiptPath(subpath);
     const forget: TransactionOp[] = hasReceipt ? [{ type: "delete", path: receiptPath }] : [];
     const receipt = (mzxid: string | null, aversion: number): TransactionOp => {
@@ -114,4 +118,14 @@ export class TargetWriter {
         return forget;
     }
   }
+}
+
+/** Whether the target has refused a write, as opposed to being unavailable. */
+export function isStepFailure(error: unknown): error is ZkError {
+  return error instanceof MultiError || hasCode(error, "badArguments");
+}
+
+function shrinks(step: Step): boolean {
+  if (step.type === "setData") return (step.data?.length ?? 0) < step.stat.dataLength;
+  return step.type === "delete";
 }

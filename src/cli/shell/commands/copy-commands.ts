@@ -20,6 +20,7 @@ export const cp: ShellCommand = {
       name: "--allow-inconsistent",
       text: "accept znodes from different times, as from a busy ZooKeeper",
     },
+    { name: "--allow-open", text: "copy open ACLs even where ensemble.acl.inherit protects" },
     noCountersFlag,
     dryRunFlag,
   ],
@@ -52,6 +53,7 @@ function transferOf({ session }: ShellContext, args: ShellArguments): Transfer {
     target: session.resolve(wordAt(args, 1), "/"),
     keepsCounters: !args.flags.has("--no-counters"),
     allowsInconsistent: args.flags.has("--allow-inconsistent"),
+    allowsOpen: args.flags.has("--allow-open"),
     dryRun: args.flags.has("--dry-run"),
   };
 }

@@ -2,9 +2,10 @@
 import { formatCount } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
 import { KINDS_UNKNOWN, SubtreeError, importSubtree } from "../../../subtree/index.ts";
+import { compareSubtree, describeCaveats } from "../../../subtree/index.ts";
 import type { Subtree } from "../../../subtree/index.ts";
 import type { ShellContext } from "../shell-context.ts";
-import { RAISE_MAX, planTarget, readSource } from "./subtree-transfer.ts";
+import { optionsOf, planTarget, readSource } from "./subtree-transfer.ts";
 import type { Transfer } from "./subtree-transfer.ts";
 
 /** Reads the nodes to copy, and reports what the copy will lack. */
@@ -33,10 +34,12 @@ export async function writeCopy(
   transfer: Transfer,
   subtree: Subtree,
 ): Promise<void> {
-  const { target, keepsCounters, dryRun } = transfer;
-  const plan = await planTarget(client, "copy", transfer, subtree.nodes);
+  const { target, dryRun } = transfer;
+  const call = { client, subtree, options: optionsOf(transfer) };
+  const compare = () => compareSubtree({ ...call, onProgress: () => undefined });
+  const plan = await planTarget(client, "copy", transfer, compare);
+  for (const caveat of describeCaveats(plan, "add --allow-open")) remark(`warning: ${caveat}`);
   if (dryRun) return;
-  const options = { root: target, deletesExtra: false, keepsCounters, raiseMax: RAISE_MAX };
   const showProgress = progress.of(`cp ${target}`);
   let hasBegun = false;
   const onProgress = (done: number, total: number): void => {
@@ -44,7 +47,7 @@ export async function writeCopy(
     showProgress(done, total);
   };
   try {
-    await importSubtree({ client, subtree, options, onProgress }, plan);
+    await importSubtree({ ...call, onProgress }, plan);
   } catch (error) {
     if (hasBegun) remark(`The copy is incomplete; 'deleteall ${target}' removes it`);
     const cause = error instanceof SubtreeError ? error.cause : error;

@@ -1,5 +1,5 @@
 /**
- * Moves a subtree in one transaction, which creates the copies and deletes the originals. The
+ * Moves a subtree in one transaction, which deletes the originals and creates the copies. The
  * transaction fails as a whole if somebody else has changed the subtree since it was read:
  *
  * - New data has another version than the one that the deletion names.
@@ -10,13 +10,14 @@
  */
 import { EnsembleError } from "../../../base/index.ts";
 import { MultiError, ZkError, deleteForSure } from "../../../client/index.ts";
-import type { EnsembleClient, TransactionOp } from "../../../client/index.ts";
+import type { TransactionOp } from "../../../client/index.ts";
 import { KINDS_UNKNOWN, NodeList, batchSteps, pathAt, subpathIn } from "../../../subtree/index.ts";
+import { Target, describeCaveats, planImport } from "../../../subtree/index.ts";
 import { isTemporaryPath, newPinName } from "../../../subtree/index.ts";
-import type { ImportStep, SubtreeNode } from "../../../subtree/index.ts";
+import type { ImportPlan, ImportStep, SubtreeNode } from "../../../subtree/index.ts";
 import { parentPath, DEFAULT_JUTE_MAX_BYTES } from "../../../wire/index.ts";
 import type { ShellContext } from "../shell-context.ts";
-import { planTarget, readSource, type Transfer } from "./subtree-transfer.ts";
+import { optionsOf, planTarget, readSource, type Transfer } from "./subtree-transfer.ts";
 
 /** Bytes of an operation besides its path, data and ACL, at most: in a request, log or reply. */
 const OP_BYTES = 90;
@@ -47,19 +48,29 @@ export async function moveTree(context: ShellContext, transfer: Transfer): Promi
   const parents = new Set(paths.map(parentPath));
   const pinName = newPinName();
   const pins = paths.filter((path) => !parents.has(path)).map((leaf) => `${leaf}/${pinName}`);
+  const place = await Target.open(client, target);
   // Refuses what is too large, or a wrong target, before the first change.
-  await planMove(client, transfer, nodes, pins);
-  if (!hasKinds) context.remark(`warning: ${KINDS_UNKNOWN}`);
+  let move = await planMove(place, transfer, nodes, pins);
+  const caveats = [
+    ...(hasKinds ? [] : [KINDS_UNKNOWN]),
+    ...describeCaveats(move.plan, "use setAcl"),
+  ];
+  for (const caveat of caveats) context.remark(`warning: ${caveat}`);
   if (transfer.dryRun) return nodes.length;
   try {
     await client.multi(pins.map((path) => ({ type: "create", path, mode: "ephemeral" })));
-    const pinned = await readPinned(context, source, nodes);
-    await client.multi(await planMove(client, transfer, pinned, pins));
-    return nodes.length;
+    move = await planMove(place, transfer, await readPinned(context, source, nodes), pins);
+    await client.multi(move.ops);
   } catch (error) {
     await Promise.all(pins.map((pin) => deleteForSure(client, pin)));
     throw explain(error, transfer);
   }
+  // A transaction cannot take back the access with which it has filled read-only znodes.
+  const locks = move.plan.writes().filter((step) => step.type === "setAcl");
+  await Promise.all(
+    locks.map(({ path, node, aversion }) => place.setAcl(path, node.acl, aversion)),
+  );
+  return nodes.length;
 }
 
 /** Reads the nodes again. They keep the counters from before the pins, which have raised them. */
@@ -82,31 +93,35 @@ function withVersions({ table, rows }: NodeList): LiveNode[] {
 }
 
 async function planMove(
-  client: EnsembleClient,
+  place: Target,
   transfer: Transfer,
   nodes: readonly LiveNode[],
   pins: readonly string[],
-): Promise<TransactionOp[]> {
+): Promise<{ plan: ImportPlan; ops: TransactionOp[] }> {
+  const { client } = place;
   const { source } = transfer;
-  const { steps } = await planTarget(client, "move", transfer, NodeList.of(nodes));
+  // The znodes stay as public as they are.
+  const options = { ...optionsOf(transfer), allowsOpen: true };
+  const compare = () => planImport(place, NodeList.of(nodes), options, () => undefined);
+  const plan = await planTarget(client, "move", transfer, compare);
   const deletes = [
-    ...pins.map((path) => ({ path, version: -1 })),
-    ...nodes
-      .toReversed()
-      .map(({ subpath, version }) => ({ path: pathAt(source, subpath), version })),
+    ...pins.map((path) => ({ path, version: -1, oldBytes: 0 })),
+    ...nodes.toReversed().map(({ subpath, version, data }) => {
+      return { path: pathAt(source, subpath), version, oldBytes: data?.length ?? 0 };
+    }),
   ].map((node): ImportStep => ({ type: "delete", ...node }));
   const ops: TransactionOp[] = [];
   let bytes = 0;
-  for (const batch of batchSteps([...steps(), ...deletes])) {
+  for (const batch of batchSteps([...deletes, ...plan.writes()])) {
     for (const op of batch.type === "multi" ? batch.ops : []) {
       ops.push(op);
       bytes += client.chroot.length + bytesOf(op);
     }
     if (bytes <= DEFAULT_JUTE_MAX_BYTES) continue;
-    const hasCounters = steps().some(({ type }) => type === "raise");
+    const hasCounters = plan.steps().some(({ type }) => type === "raise");
     throw tooLarge(source, hasCounters);
   }
-  return ops;
+  return { plan, ops };
 }
 
 function tooLarge(source: string, hasCounters = false): EnsembleError {
@@ -128,6 +143,10 @@ function explain(error: unknown, { source, target }: Transfer): unknown {
   if (!(error instanceof MultiError)) return error;
   const failed = error.path ?? source;
   const path = isTemporaryPath(failed) ? parentPath(failed) : failed;
+  if (error.code === "quotaExceeded" && subpathIn(source, failed) !== null) {
+    const reason = "its quota must have room for one temporary znode per leaf; nothing was moved";
+    return ZkError.because(error.code, "move", { path: source, reason, cause: error });
+  }
   const conflicts = ["badVersion", "nodeExists", "noChildrenForEphemerals", "noNode", "notEmpty"];
   if (conflicts.includes(error.code)) return conflictError(source, path);
   return ZkError.withCode(error.code, `move '${source}' because of`, { path, cause: error });

@@ -1,18 +1,10 @@
 /** The parts that `cp` and `mv` share: reading the source, and planning its copy at the target. */
 import { EnsembleError } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
-import { ImportPlanner, SubtreeError, readSubtree } from "../../../subtree/index.ts";
-import type {
-  ImportPlan,
-  LiveSubtree,
-  NodeList,
-  ReadSubtreeOptions,
-} from "../../../subtree/index.ts";
+import { SubtreeError, readSubtree, type ReadSubtreeOptions } from "../../../subtree/index.ts";
+import type { ImportOptions, ImportPlan, LiveSubtree } from "../../../subtree/index.ts";
 import { parentPath, isZooKeeperPath } from "../../../wire/index.ts";
 import type { ShellContext } from "../shell-context.ts";
-
-/** The most numbers to skip for one counter of sequential children. */
-export const RAISE_MAX = 1_000_000;
 
 export interface Transfer {
   readonly source: string;
@@ -20,6 +12,8 @@ export interface Transfer {
   /** Whether sequential children of the copies continue the numbers of the originals. */
   readonly keepsCounters: boolean;
   readonly allowsInconsistent: boolean;
+  /** Whether to copy open ACLs to znodes that `ensemble.acl.inherit` protects. */
+  readonly allowsOpen: boolean;
   readonly dryRun: boolean;
 }
 
@@ -54,31 +48,38 @@ function cannotRead(action: Action, path: string): ZkError {
   return ZkError.because("noAuth", action, { path, reason });
 }
 
-/** Plans the creation of `nodes` at a target that does not exist. @throws ZkError, EnsembleError */
+/**
+ * Plans the creation of a subtree at a target that does not exist.
+ *
+ * @param compare makes the plan, by the rules of an import.
+ * @throws ZkError, EnsembleError, SubtreeError
+ */
 export async function planTarget(
   client: EnsembleClient,
   action: Action,
-  { target: path, keepsCounters }: Transfer,
-  nodes: NodeList,
+  { target: path }: Transfer,
+  compare: () => Promise<ImportPlan>,
 ): Promise<ImportPlan> {
   const refusal = `Cannot ${action} to '${path}'`;
   if (isZooKeeperPath(client.chroot + path)) {
     throw new EnsembleError("refused", `${refusal}: the path is reserved`);
   }
-  if ((await client.exists(path)) !== null) {
-    const reason = "the node exists already; the target is the new node's own path";
-    throw ZkError.because("nodeExists", `${action} to`, { path, reason });
-  }
+  const reason = "the node exists already; the target is the new node's own path";
+  const taken = (): ZkError => ZkError.because("nodeExists", `${action} to`, { path, reason });
+  if ((await client.exists(path)) !== null) throw taken();
   // A parent that this client may not read can still allow children.
   if ((await client.exists(parentPath(path)).catch(() => undefined)) === null) {
     throw ZkError.withCode("noNode", `${action} to`, { path });
   }
-  const options = { root: path, deletesExtra: false, keepsCounters, raiseMax: RAISE_MAX };
-  try {
-    return await new ImportPlanner(nodes, options).plan();
-  } catch (cause) {
+  const plan = await compare().catch((cause: unknown) => {
     if (!(cause instanceof SubtreeError) || cause.code !== "too-far") throw cause;
     const problem = "a sequence counter is too high; --no-counters resets it";
     throw new EnsembleError("refused", `${refusal}: ${problem}`, { cause });
-  }
+  });
+  if (plan.changed + plan.unchanged > 0) throw taken();
+  return plan;
+}
+
+export function optionsOf({ target, keepsCounters, allowsOpen }: Transfer): ImportOptions {
+  return { root: target, deletesExtra: false, keepsCounters, allowsOpen };
 }

@@ -1,13 +1,14 @@
 /**
- * Keeps imports and mirrors from undoing `ensemble.acl.inherit`. There, a create reads the open ACL
- * as "inherit", but `setAcl` takes it literally.
+ * Keeps imports, copies and mirrors from undoing `ensemble.acl.inherit`. There, a create reads the
+ * open ACL as "inherit", but `setAcl` takes it literally.
  */
-import { hasCode, type EnsembleClient } from "../client/index.ts";
-import { orNull } from "../recipes/index.ts";
-import { publicPerms } from "../tree/index.ts";
-import { PROTECTION_PROBE, joinPath, openAcl, parentPath, type Acl } from "../wire/index.ts";
-import { isHidden, retryRead } from "./read-subtree.ts";
-import { inBatches } from "./subtree-table.ts";
+import { hasCode, type EnsembleClient } from "../../client/index.ts";
+import { orNull } from "../../recipes/index.ts";
+import { publicPerms } from "../../tree/index.ts";
+import { PROTECTION_PROBE, joinPath, openAcl, parentPath, type Acl } from "../../wire/index.ts";
+import { isHidden, retryRead } from "../read-subtree.ts";
+import { inBatches } from "../subtree-table.ts";
+import { lastingAcl } from "./interim-acl.ts";
 
 export interface AclChange {
   readonly path: string;
@@ -26,23 +27,22 @@ export interface AclsByPath {
  * Returns the ACLs to write instead of those that would open protected znodes, by path, and the new
  * protected znodes that have no closed ACL to inherit.
  *
- * @param changes at or below `root`, parents first.
- * @param decided the resulting ACLs, shared by the calls for one list of changes. A caller that
- *     passes it has checked that `root` is protected.
+ * @param changes parents first.
+ * @param decided the resulting ACLs, shared by the calls for one list of changes.
  */
 export async function protectAcls(
   client: EnsembleClient,
-  root: string,
   changes: readonly AclChange[],
   decided?: AclsByPath,
 ): Promise<{ kept: Map<string, readonly Acl[]>; exposed: Set<string> }> {
   const result = { kept: new Map<string, readonly Acl[]>(), exposed: new Set<string>() };
-  const opensAny = changes.some(({ old, acl }) => opens(old, acl));
-  if (!decided && !(opensAny && (await isProtected(client, root)))) return result;
   const after = new Map<string, Promise<readonly Acl[] | undefined>>();
-  const read = (path: string) => retryRead(() => orNull(client.getAcl(path), "noNode"));
-  const aclOf = async (path: string) =>
-    after.get(path) ?? decided?.get(path) ?? (await orNull(read(path), "noAuth"))?.acl;
+  const read = async (path: string) => {
+    const reading = retryRead(() => client.getAcl(path));
+    const found = await orNull(reading, "noNode", "noAuth");
+    return found ? lastingAcl(found.acl) : undefined;
+  };
+  const aclOf = async (path: string) => after.get(path) ?? decided?.get(path) ?? read(path);
   const decide = async ({ path, acl, old }: AclChange) => {
     const parent = parentPath(path);
     if (acl.length === 0) return old ?? aclOf(parent);
@@ -75,7 +75,7 @@ export function describeExposed(path: string): string {
 }
 
 /** Whether `after` grants everybody more than `before` does, if that is known. */
-function opens(before: readonly Acl[] | undefined, after: readonly Acl[]): boolean {
+export function opens(before: readonly Acl[] | undefined, after: readonly Acl[]): boolean {
   return (publicPerms(after) & ~(before ? publicPerms(before) : 0)) !== 0;
 }
 
