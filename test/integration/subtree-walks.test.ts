@@ -90,6 +90,16 @@ test("setAcl -R repairs a tree that cannot be listed, and goes on after a failur
   );
 });
 
+test("setAcl -R reports each znode that refuses once", async () => {
+  const [, ...children] = await createTree("/refusing", [3]);
+  for (const path of children) await client.setAcl(path, aclOf(0));
+  const { exitCode, told } = await shell(
+    ensemble.connectString(),
+    "setAcl -R /refusing world:anyone:r",
+  );
+  expect([exitCode, told.match(/\/refusing\/n\d/gu)]).toEqual([6, children]);
+});
+
 test("ls -R prints all that comes before a znode that it may not list", async () => {
   const paths = await createTree("/partly", [3, 2]);
   await client.setAcl("/partly/n1", aclOf(Perms.admin));

@@ -25,20 +25,23 @@ export const setAcl: ShellCommand = {
     }
     let changed = 0;
     let failure: ZkError | undefined;
-    /** A failure at one node does not stop the change of the others. */
-    const note = (error: unknown): [] => {
-      if (!(error instanceof ZkError) || client.hasEnded) throw error;
-      if (hasCode(error, "connectionLoss", "sessionExpired")) throw error;
-      if (error.path === failure?.path) return [];
-      if (failure !== undefined) remark(failure.message);
-      failure = error;
-      return [];
+    const refusalOf = (error: unknown): ZkError => {
+      const endsAll = client.hasEnded || hasCode(error, "connectionLoss", "sessionExpired");
+      if (error instanceof ZkError && !endsAll) return error;
+      throw error;
     };
     const visit = async (node: string): Promise<string[]> => {
       // The server answers the listing after the change, which may be what allows it.
-      const change = client.setAcl(node, acl, version).then(() => (changed += 1), note);
-      const [, children] = await Promise.all([change, childPaths(client, node).catch(note)]);
-      return children;
+      const [change, listing] = await Promise.all([
+        client.setAcl(node, acl, version).catch(refusalOf),
+        childPaths(client, node).catch(refusalOf),
+      ]);
+      if (!(change instanceof ZkError)) changed += 1;
+      const refusal = [change, listing].find((result) => result instanceof ZkError);
+      // A failure at one node does not stop the change of the others.
+      if (refusal !== undefined && failure !== undefined) remark(failure.message);
+      failure = refusal ?? failure;
+      return listing instanceof ZkError ? [] : listing;
     };
     await walkAll([path], visit, { order: "depthFirst" });
     if (failure !== undefined) throw failure;
