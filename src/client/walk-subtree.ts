@@ -2,6 +2,7 @@
  * The walker of all subtrees of a running ensemble. It pipelines a bounded batch of visits at a
  * time. The caller decides what a node is, and what is read or written there.
  */
+import { assertDefined } from "../base/index.ts";
 
 export interface WalkOptions<Node = unknown> {
   /**
@@ -109,11 +110,11 @@ class Frontier<Node> {
     else for (const list of added) this.#later.push(list);
   }
 
-  /** A node must be waiting. */
   take(): Node {
     if (this.#next.length === 0) [this.#next, this.#later] = [this.#later.reverse(), []];
-    const siblings = this.#next.pop()!;
-    const node = siblings.pop()!;
+    const siblings = assertDefined(this.#next.pop(), "a node is waiting");
+    const node = siblings[siblings.length - 1]!;
+    siblings.pop();
     if (siblings.length > 0)
       (this.#order === "roundRobin" ? this.#later : this.#next).push(siblings);
     return node;
