@@ -4,10 +4,16 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { ShellRun } from "../cli/shell/support/run-shell.ts";
-import { createBusyAccounts } from "../integration/support/busy-accounts.ts";
+import {
+  ACCOUNTS_SUM,
+  createBusyAccounts,
+  sumOfAccounts,
+} from "../integration/support/busy-accounts.ts";
 import { CommandRun } from "../integration/support/command-run.ts";
+import { unpack } from "../promises/support/unpack.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
@@ -149,4 +155,21 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
       await group.dispose();
     }
   });
+});
+
+test("a busy server of 0.6.0 gives a consistent copy, but no types", async () => {
+  const { entry } = unpack("aa1f75d", temporaryFolder());
+  const group = await layOutSteady(
+    1,
+    { extendedTypesEnabled: true },
+    { argsOf: ({ zooCfgPath }) => [entry, "server", zooCfgPath] },
+  );
+  onTestFinished(() => group.dispose());
+  await group.start("ensemble");
+  await using writer = await connect(group.connectString());
+  await createBusyAccounts(writer, "/busy");
+  const copy = new ShellRun(["shell", "-s", group.connectString(), "cp", "-r", "/busy", "/copy"]);
+  const told = expect.stringMatching(/^warning: container and TTL znodes become persistent.*\n$/u);
+  expect(await copy.done).toMatchObject({ exitCode: 0, told });
+  expect(await sumOfAccounts(writer, "/copy")).toBe(ACCOUNTS_SUM);
 });

@@ -140,8 +140,8 @@ test.each([1, 2, 3])("under random writes, it is the state of its zxid (seed %i)
   beforeEachRead(() => history.step());
   for (let count = 0; count < 15; count++) {
     const { nodes, zxid, ...found } = await readSubtree(reader, "/top", { onProgress });
-    const { zxid: _, ...state } = history.states.findLast((past) => past.zxid <= zxid)!;
-    expect({ nodes: [...nodes], ephemeralCount: found.ephemeralCount }).toEqual(state);
+    const state = history.states.findLast((past) => past.zxid <= zxid)!;
+    expect([[...nodes], found.ephemeralCount]).toEqual([state.nodes, state.ephemeralCount]);
     expect(found).toMatchObject({ isConsistent: true, hasKinds: true });
   }
 });
@@ -225,9 +225,32 @@ test("without a feed, the values of ephemeral znodes may keep changing", async (
   ];
   await writer.create("/members");
   await writer.create("/members/one", "", { mode: "ephemeral" });
-  beforeEachRead(async () => void (await writer.setData("/members/one", "alive")));
+  beforeEachRead(() => writer.setData("/members/one", "alive"));
   const found = await readSubtree(reader, "/members", { onProgress });
   expect(found).toMatchObject({ isConsistent: true, ephemeralCount: 1 });
+});
+
+test("a read that loses its server replays from another one", async () => {
+  const three = await TestEnsemble.start(3, {
+    extendedTypesEnabled: true,
+    maxSessionTimeout: 120_000,
+  });
+  onTestFinished(() => three.dispose());
+  await using reader = await connect(three.connectString(await three.followers()), {
+    sessionTimeoutMs: 120_000,
+  });
+  await using writer = await connect(three.connectString([await three.whenLed()]));
+  await createBusyAccounts(writer, "/busy");
+  const lost = three.ids.filter((id) => three.connectString([id]) === reader.server);
+  let killing: Promise<void> | undefined;
+  const { nodes, ...found } = await readSubtree(reader, "/busy", {
+    onProgress: () => void (killing ??= three.kill(lost)),
+  });
+  await killing;
+  expect(lost).toHaveLength(1);
+  expect(reader.server).not.toBe(three.connectString(lost));
+  expect(found).toMatchObject({ isConsistent: true, hasKinds: true });
+  expect([...nodes].reduce((sum, { data }) => sum + Number(String(data)), 0)).toBe(ACCOUNTS_SUM);
 });
 
 test("the requests grow with the subtree, and not with the tree or the writes", async () => {
@@ -237,7 +260,7 @@ test("the requests grow with the subtree, and not with the tree or the writes", 
   ];
   await createBusyAccounts(writer, "/counted");
   await readSubtree(reader, "/counted", { onProgress });
-  const reads = READS.flatMap((name) => vi.mocked(EnsembleClient.prototype[name]).mock.contexts);
+  const reads = READS.flatMap((name) => vi.spyOn(EnsembleClient.prototype, name).mock.contexts);
   // The data and ACL of three znodes, and the children of two.
   expect(reads.filter((client) => client === reader)).toHaveLength(8);
 });

@@ -6,7 +6,7 @@ export const ACCOUNTS_SUM = 1000;
 export const READS = ["getData", "getAcl", "getChildren"] as const;
 
 /** Awaits `write` before each read of a znode's data, ACL or children, until the test ends. */
-export function beforeEachRead(write: (reader: EnsembleClient) => Promise<void>): void {
+export function beforeEachRead(write: (reader: EnsembleClient) => Promise<unknown>): void {
   const { prototype } = EnsembleClient;
   for (const name of READS) {
     const read = Reflect.get(prototype, name) as (...args: unknown[]) => Promise<never>;
