@@ -107,7 +107,7 @@ export class TenantShares implements MemoryShares<TenantShare> {
 
   /** Returns the share that a znode counts against. */
   above(path: string): TenantShare | undefined {
-    return this.#current()?.byPath.above(path)[0];
+    return this.#current()?.byPath.covering(path);
   }
 
   /** Returns the share that the clients of a limit rule count against. */

@@ -130,6 +130,7 @@ export class Limits {
   }
 
   #add(zxid: bigint, path: PathKey, count: number, bytes: number): void {
+    if (count === 0 && bytes === 0) return;
     const quota = this.#quotaOf(path);
     if (quota !== undefined) this.#inQuotas.add(zxid, quota, { count, bytes });
     const tenant = this.#tenants?.ownerOf(path);
