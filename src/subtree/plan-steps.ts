@@ -23,7 +23,8 @@ export type ImportStep =
       readonly path: string;
       readonly node: SubtreeNode;
       readonly version: number;
-      readonly oldBytes: number;
+      /** What it frees of a quota. */
+      readonly oldBytes?: number;
     }
   | {
       readonly type: "setAcl";
@@ -35,7 +36,8 @@ export type ImportStep =
       readonly type: "delete";
       readonly path: string;
       readonly version: number;
-      readonly oldBytes: number;
+      /** What it frees of a quota. */
+      readonly oldBytes?: number;
     };
 
 /** One pass over the operations. */
@@ -187,9 +189,10 @@ export function* growthOf(steps: Iterable<ImportStep>): Generator<Growth> {
   for (const step of steps) {
     const { path } = step;
     const bytes = "node" in step ? (step.node.data?.length ?? 0) : 0;
+    const oldBytes = "oldBytes" in step ? step.oldBytes : 0;
     if (step.type === "create") yield { path, znodes: 1, bytes };
-    if (step.type === "setData") yield { path, znodes: 0, bytes: bytes - step.oldBytes };
-    if (step.type === "delete") yield { path, znodes: -1, bytes: -step.oldBytes };
+    if (step.type === "setData") yield { path, znodes: 0, bytes: bytes - oldBytes };
+    if (step.type === "delete") yield { path, znodes: -1, bytes: -oldBytes };
     if (step.type !== "raise") continue;
     for (const znodes of [1, -1]) yield { path: joinPath(path, COUNTER_NAME), znodes, bytes };
   }

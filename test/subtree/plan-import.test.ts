@@ -93,9 +93,7 @@ test("only differences change, under the versions that were compared", async () 
     { type: "setAcl", path: "/app/b", aversion: 4 },
   ]);
   expect(plan).toMatchObject({ created: 0, changed: 2, deleted: 2, unchanged: 1, extra: 0 });
-  const steps = [5, 6].map(
-    (version) => ({ type: "delete", path: "/app/c", version, oldBytes: 0 }) as const,
-  );
+  const steps = [5, 6].map((version) => ({ type: "delete", path: "/app/c", version }) as const);
   expect(steps.map(plan.has)).toEqual([true, false]);
   const kept = await planOf(wanted, present, { ...options, deletesExtra: false });
   expect(kept).toMatchObject({ deleted: 0, extra: 2 });

@@ -105,10 +105,10 @@ async function planMove(
   const compare = () => planImport(place, NodeList.of(nodes), options, () => undefined);
   const plan = await planTarget(client, "move", transfer, compare);
   const deletes = [
-    ...pins.map((path) => ({ path, version: -1, oldBytes: 0 })),
-    ...nodes.toReversed().map(({ subpath, version, data }) => {
-      return { path: pathAt(source, subpath), version, oldBytes: data?.length ?? 0 };
-    }),
+    ...pins.map((path) => ({ path, version: -1 })),
+    ...nodes
+      .toReversed()
+      .map(({ subpath, version }) => ({ path: pathAt(source, subpath), version })),
   ].map((node): ImportStep => ({ type: "delete", ...node }));
   const ops: TransactionOp[] = [];
   let bytes = 0;
