@@ -181,7 +181,9 @@ export class ImportPlanner {
    */
   #planAcl(row: number): void {
     const rows = this.#rows;
-    const [asked, old, lasting] = [rows.acl(row), rows.oldAcls.get(row), this.#lastingAcl(row)];
+    const asked = rows.acl(row);
+    const old = rows.oldAcls.get(row);
+    const lasting = this.#lastingAcl(row);
     if (old !== undefined && lasting !== undefined) {
       const differs = asked.length > 0 && !this.#writer.isStoredAs(asked, lasting);
       if (differs && this.#options.keepsPresent) rows.mark(row, Flag.differing);
@@ -197,7 +199,8 @@ export class ImportPlanner {
     const rows = this.#rows;
     const { raiseMax = RAISE_MAX, keepsCounters = true } = this.#options;
     if (!keepsCounters || rows.is(row, Flag.ephemeral)) return;
-    const [wanted, reached] = [rows.table.at(row).cversion, rows.counters.get(row) + missing];
+    const wanted = rows.table.at(row).cversion;
+    const reached = rows.counters.get(row) + missing;
     const count = planRaise(
       { wanted, reached, raiseMax },
       () => `Cannot import '${rows.path(row)}': `,
@@ -236,7 +239,8 @@ export class ImportPlanner {
       (rows.is(row, Flag.losesChild) ? Perms.delete : 0) |
       (rows.is(row, Flag.raise) ? FILL_PERMS : 0);
     if (needs === 0) return;
-    const [before, after] = [rows.oldAcls.get(row), rows.acl(row)];
+    const before = rows.oldAcls.get(row);
+    const after = rows.acl(row);
     const interim = interimAcl({ before, after, needs }, this.#writer);
     if (interim === null) return;
     rows.interimAcls.set(row, interim);

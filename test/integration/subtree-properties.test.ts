@@ -266,7 +266,7 @@ test.each(Object.keys(TOOLS) as Tool[])(
       }
       await check(trial, source, target).then(
         (outcome) => outcomes.add(outcome),
-        (error: Error) => expect.soft(error, JSON.stringify({ base, ...drawn })).toBeUndefined(),
+        (error: unknown) => expect.soft(error, JSON.stringify({ base, ...drawn })).toBeUndefined(),
       );
     }
     expect(outcomes).toContain("copied");

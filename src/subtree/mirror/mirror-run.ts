@@ -84,7 +84,7 @@ export class MirrorRun {
     if (origin.isWhole) await refuseReverseMirror(this.#sides);
     const fence = { lockNode, switchVersion, signal: ending.signal };
     const writer = new TargetWriter(state, target, fence);
-    const reader = new PairReader(source, target, state, options, status);
+    const reader = new PairReader({ source, target }, state, options, status);
     const basics = { target, reader, writer, status, options, ending };
     const counters = new Counters(basics, source);
     const parts = { ...basics, counters };

@@ -43,14 +43,13 @@ export class PairReader {
   readonly allowsOpen: boolean;
 
   constructor(
-    source: Side,
-    target: Target,
+    sides: { readonly source: Side; readonly target: Target },
     state: StoredState,
     options: MirrorOptions,
     status: MirrorStatus,
   ) {
-    this.#sides = { source, target };
-    this.#target = target;
+    this.#sides = sides;
+    this.#target = sides.target;
     this.#state = state;
     this.#options = options;
     this.#status = status;
