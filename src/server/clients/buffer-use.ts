@@ -1,4 +1,5 @@
 /** One connection's part of the sums in `BufferLimits`, and its wait for room. */
+import { Fifo } from "../../base/index.ts";
 import { BACKLOG_BYTES_MIN, BufferBytes, FRAME_COPIES } from "../limits/index.ts";
 import type { BufferLimits, RoomWaiter } from "../limits/index.ts";
 import { hiddenBytesOf, outputProgressOf, type ClientSocket } from "../net/client-socket.ts";
@@ -23,12 +24,13 @@ export class BufferUse implements RoomWaiter {
   inputBytes = 0;
   /** For how long its client has neither read its backlog nor sent the rest of its frame. */
   stalledMs = 0;
-  /** Writes since the client was found to be behind; 0 while it keeps up. */
-  queuedWrites = 0;
   readonly #limits: BufferLimits;
   readonly #socket: ClientSocket;
   readonly #retry: () => void;
   readonly #counted = new BufferBytes();
+  /** Where the unread writes end, in `#writtenBytes`; undefined while the client keeps up. */
+  #writeEnds: Fifo<number> | undefined;
+  #writtenBytes = 0;
   #outputBytes = 0;
   #outputClaim = 0;
   /** The socket's own memory: as last seen, and what it will still read of a frame that waits. */
@@ -67,16 +69,22 @@ export class BufferUse implements RoomWaiter {
     return this.memoryBytes + this.stalledMs + socket.writableLength + hiddenBytesOf(socket) === 0;
   }
 
+  /** Notes a write that the socket may have queued. `setOutput` must follow. */
+  wrote(bytes: number): void {
+    this.#writtenBytes += bytes;
+    (this.#writeEnds ??= new Fifo()).push(this.#writtenBytes);
+  }
+
   /**
    * @param unwrittenBytes output in memory that the socket has not got yet.
    * @param expectedBytes what pending requests will add to that.
    */
   setOutput(owedBytes: number, unwrittenBytes: number, expectedBytes: number): void {
     const queuedBytes = this.#socket.writableLength;
-    if (queuedBytes === 0) this.queuedWrites = 0;
-    const isCounted = owedBytes > BACKLOG_BYTES_MIN || this.queuedWrites > 0;
+    const queuedWrites = this.#countWrites(queuedBytes);
+    const isCounted = owedBytes > BACKLOG_BYTES_MIN || queuedWrites > 0;
     // A block can be twice as long as its content, and TLS and workers keep a copy.
-    const extraBytes = queuedBytes + this.queuedWrites * WRITE_EXTRA_BYTES;
+    const extraBytes = queuedBytes + queuedWrites * WRITE_EXTRA_BYTES;
     this.owedBytes = isCounted ? owedBytes : 0;
     this.heldBytes = isCounted ? unwrittenBytes + queuedBytes : 0;
     this.#outputBytes = isCounted ? this.heldBytes + extraBytes : 0;
@@ -130,7 +138,7 @@ export class BufferUse implements RoomWaiter {
   /**
    * Looks at what changes in the socket without notice. `setOutput` must follow.
    *
-   * @param isExcused whether it is up to the server that no input arrives.
+   * @param isExcused whether it is up to the server that nothing moves, unless output is queued.
    */
   check(nowMs: number, receivedBytes: number, isExcused: boolean): void {
     const socket = this.#socket;
@@ -142,7 +150,7 @@ export class BufferUse implements RoomWaiter {
     this.#progress = progress;
     this.#receivedBytes = receivedBytes;
     this.#hiddenBytes = hiddenBytesOf(socket);
-    if (hasQueue) this.queuedWrites ||= 1;
+    if (hasQueue && this.#writeEnds === undefined) this.wrote(socket.writableLength);
     if (this.memoryBytes === 0) this.#movedAtMs = Infinity;
     else if (!isStalled || this.#movedAtMs === Infinity) this.#movedAtMs = nowMs;
     this.stalledMs = Math.max(0, nowMs - this.#movedAtMs);
@@ -153,6 +161,15 @@ export class BufferUse implements RoomWaiter {
     this.isWaiting = false;
     this.#publish();
     this.#limits.forget(this);
+  }
+
+  /** Forgets the writes that the socket has finished, and returns the number of the others. */
+  #countWrites(queuedBytes: number): number {
+    const ends = this.#writeEnds;
+    if (ends === undefined) return 0;
+    while ((ends.peek() ?? Infinity) <= this.#writtenBytes - queuedBytes) ends.shift();
+    if (ends.length === 0) this.#writeEnds = undefined;
+    return ends.length;
   }
 
   #reserve(): void {

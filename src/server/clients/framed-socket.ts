@@ -240,7 +240,9 @@ export class FramedSocket {
    */
   check(nowMs: number, isServerBusy: boolean): void {
     if (this.buffers.isIdle) return;
-    const isExcused = isServerBusy || this.isHeld(~PauseReason.delayed);
+    // A client that reads each piece of a long reply at once has no queue to show its progress.
+    const isSending = this.#long?.isSending === true;
+    const isExcused = isServerBusy || isSending || this.isHeld(~PauseReason.delayed);
     this.buffers.check(nowMs, this.receivedBytes, isExcused);
     this.#countOutput();
   }
@@ -268,16 +270,16 @@ export class FramedSocket {
   flush(): void {
     this.#hasFlushedEarly = false;
     if (this.#deferred !== undefined || this.#long?.isSending === true) return;
-    if (this.out.length === 0 || this.socket.destroyed) return;
-    const isTaken = this.out.sendTo(
-      this.out.length > BACKLOG_BYTES_MIN ? this.#sinkOfLongOutput() : this.socket,
-    );
+    const bytes = this.out.length;
+    if (bytes === 0 || this.socket.destroyed) return;
+    const sink = bytes > BACKLOG_BYTES_MIN ? this.#sinkOfLongOutput() : this.socket;
+    const isTaken = this.out.sendTo(sink);
     // No "drain" follows when the system takes the bytes at once.
     if (isTaken && (!this.#held.isEmpty || this.#isPaused)) {
       setImmediate(() => this.#deliverHeld());
     }
     if (isTaken && this.buffers.owedBytes === 0) return;
-    this.buffers.queuedWrites += 1;
+    if (sink === this.socket) this.buffers.wrote(bytes);
     this.#countOutput();
   }
 
@@ -300,9 +302,10 @@ export class FramedSocket {
     });
   }
 
-  /** Leaves the socket open and its input to another reader. Pending output is still flushed. */
+  /** Leaves the socket and the limits on it to another owner. Pending output is still flushed. */
   detach(): void {
     this.#isEnded = true;
+    this.buffers.close();
     this.#holds = 0;
     this.#held.clear();
     this.#pauseOrResume();

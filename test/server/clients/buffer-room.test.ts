@@ -119,6 +119,16 @@ describe("long replies", () => {
     expect(quiet.received.slice(1)).toEqual(expected);
   });
 
+  test("that the server sends slowly have not stalled", async () => {
+    const { pass, open, waits, quiet } = start();
+    const other = open(1)[0]!;
+    multiRead(quiet, 1, 15);
+    other.getData(1, "/big");
+    expect(waits(other)).toBe(true);
+    await pass(4000);
+    for (const { received } of [quiet, other]) expect(received).toEqual(["session", "reply 1"]);
+  });
+
   test("wait again if the output has grown since they got their room", async () => {
     const { server, pass, quiet } = start();
     const connection = [...server.processor.connections][0]!;
@@ -263,6 +273,30 @@ describe("a room that is exceeded", () => {
     expect(left.length).toBeGreaterThan(300);
     expect(left.length * 60_000).toBeLessThan(buffers.roomBytes);
   });
+});
+
+test("a client that reads but never catches up counts only for its unread writes", () => {
+  const { buffers, quiet } = start();
+  quiet.stopReading();
+  for (let xid = 1; xid <= 100; xid++) quiet.getData(xid, "/");
+  const { memory } = buffers.total;
+  expect(memory).toBeGreaterThan(100 * 1024);
+  for (let xid = 101; xid <= 300; xid++) {
+    quiet.readOldest();
+    quiet.getData(xid, "/");
+  }
+  expect(buffers.total.memory).toBe(memory);
+});
+
+test("a socket that a feed has adopted is left to the feed's own limit", async () => {
+  const { server, buffers, pass, quiet } = start();
+  const { frames, socket } = [...server.processor.connections][0]!;
+  quiet.stopReading();
+  frames.detach();
+  socket.write(Buffer.alloc(15 * MB));
+  await pass(2000);
+  expect(isClosed(quiet)).toBe(false);
+  expect(buffers.total).toMatchObject({ memory: 0, claimed: 0 });
 });
 
 test("short requests are not counted at all", () => {

@@ -306,6 +306,12 @@ export class ScriptedClient {
     this.#waiting = [];
   }
 
+  /** Reads the oldest write that waits, and stays behind. */
+  readOldest(): void {
+    const bytes = this.#waiting?.shift();
+    if (bytes !== undefined) this.#read(bytes);
+  }
+
   /** Reads the output that waits, and all later output. */
   resumeReading(): void {
     for (const bytes of this.#waiting ?? []) this.#read(bytes);
