@@ -13,7 +13,7 @@ const MIB = 1024 * 1024;
 
 /** Output of a connection above which its requests wait, if the room is ample. */
 export const BACKLOG_BYTES_MAX = 16 * MIB;
-/** The same while the server is full. Below it, output is counted only once it is left unread. */
+/** The same while room is short. Below it, output is counted only once it is left unread. */
 export const BACKLOG_BYTES_MIN = MIB / 4;
 /** A request passes through so many buffers until it is applied. */
 export const FRAME_COPIES = 3;
@@ -138,7 +138,9 @@ export class BufferLimits {
   changed(): void {
     const { owed, claimed } = this.total;
     const isFull = owed > Math.min(this.#sharedBytesMax, this.#roomBytes * Share.allBacklogs);
-    this.backlogBytesMax = isFull ? BACKLOG_BYTES_MIN : this.#usualBacklogBytes();
+    // Backlogs of short replies could otherwise keep the room from the waiters for ever.
+    const mustShrink = isFull || this.hasWaiters;
+    this.backlogBytesMax = mustShrink ? BACKLOG_BYTES_MIN : this.#usualBacklogBytes();
     this.isTight = this.hasWaiters || claimed > this.harmlessBytes;
     // The caller may be in the middle of a request.
     if (this.#isWakeDue || this.#nextToWake() === undefined) return;

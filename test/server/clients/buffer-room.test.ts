@@ -129,6 +129,27 @@ describe("long replies", () => {
     for (const { received } of [quiet, other]) expect(received).toEqual(["session", "reply 1"]);
   });
 
+  test("do not wait for ever behind a client that renews its backlog of short ones", async () => {
+    const { server, pass, open, waits, quiet } = start();
+    const node = { data: Buffer.alloc(60_000), acl: openAcl, ephemeral: false, parentCVersion: -1 };
+    server.tree.apply(HEADER, { type: OpCode.create, path: "/short", ...node });
+    const reader = open(1)[0]!;
+    reader.stopReading();
+    for (let xid = 1; xid <= 40; xid++) reader.getData(xid, "/short");
+    multiRead(quiet, 1, 12);
+    expect(waits(quiet)).toBe(true);
+    for (let xid = 41; xid <= 80; xid++) {
+      reader.readOldest();
+      reader.getData(xid, "/short");
+      await pass(0);
+    }
+    expect(waits(quiet)).toBe(false);
+    reader.resumeReading();
+    await pass(3000);
+    expect(quiet.received).toEqual(["session", "reply 1"]);
+    expect(reader.received.at(-1)).toBe("reply 80");
+  });
+
   test("wait again if the output has grown since they got their room", async () => {
     const { server, pass, quiet } = start();
     const connection = [...server.processor.connections][0]!;
