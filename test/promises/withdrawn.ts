@@ -21,6 +21,8 @@ export const WITHDRAWN: Readonly<Record<string, readonly RegExp[]>> = {
     // The tree of these cases has a closed znode, and the caller no login.
     /^'(?:end-session|transfer-leader) .*': (?:exit code was \d, and is 6|output.* is gone)/u,
     /^'shell -s \$SERVER stat \/held': /u,
+    // A counter rises before the leaves fill the quota.
+    /^'import .* --dry-run --json': output\.[12]\.(?:change|path|count) /u,
     /backup prune \S+ --keep 60m/u,
     /^'export .*': output(?:\.0)?\.kinds was false, and is true/u,
   ],

@@ -5,24 +5,32 @@
 import { ZkError, hasCode } from "../../client/index.ts";
 import { counterOf } from "../../tree/index.ts";
 import { batchSteps } from "../plan-batches.ts";
-import { RAISE_MAX, planRaise } from "../rules/index.ts";
+import { RAISE_MAX, planRaise, type Target } from "../rules/index.ts";
 import { SubtreeError } from "../subtree-error.ts";
 import { pathAt } from "../subtree-format.ts";
 import { inBatches, parentSubpath } from "../subtree-table.ts";
-import type { CopierParts } from "./copier.ts";
-import type { Side } from "./mirror-options.ts";
-import { counterKey } from "./mirror-status.ts";
+import type { MirrorOptions, Side } from "./mirror-options.ts";
+import { counterKey, type MirrorStatus } from "./mirror-status.ts";
 import { statOf } from "./origin.ts";
-import { isStepFailure } from "./target-writer.ts";
+import type { PairReader } from "./pair-reader.ts";
+import { isStepFailure, type TargetWriter } from "./target-writer.ts";
+
+interface CounterParts {
+  readonly target: Target;
+  readonly reader: PairReader;
+  readonly writer: TargetWriter;
+  readonly status: MirrorStatus;
+  readonly options: MirrorOptions;
+}
 
 export class Counters {
-  readonly #parts: Omit<CopierParts, "counters">;
+  readonly #parts: CounterParts;
   readonly #source: Side;
   readonly #suspects = new Set<string>();
   /** They wait for `retry`, so that a busy parent causes no stream of refused writes. */
   readonly #refused = new Set<string>();
 
-  constructor(parts: Omit<CopierParts, "counters">, source: Side) {
+  constructor(parts: CounterParts, source: Side) {
     this.#parts = parts;
     this.#source = source;
     this.retry();
