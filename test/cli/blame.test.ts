@@ -120,6 +120,27 @@ test("a long deletion stays one, although it leaves a branch alone and its sessi
   expect(tallies("/", steps)).toEqual(["6 with /app in 1-7"]);
 });
 
+test("a recursive deletion does not take in what its session deleted earlier", () => {
+  const steps: Step[] = [
+    [1, 0, remove("/inv/tmp")],
+    [1, 20, multi(remove("/inv/cfg"), remove("/inv"))],
+  ];
+  expect(tallies("/", steps)).toEqual(["2 with /inv in 2-2", "1 with /inv/tmp in 1-1"]);
+  expect(find("/inv/tmp", steps).deletions[0]?.whole).toBeUndefined();
+  expect(inShort(find("/inv/cfg", steps).deletions[0]!.whole!)).toBe("2 with /inv in 2-2");
+});
+
+test("a deletion that pauses between its batches stays one", () => {
+  const steps: Step[] = [
+    [1, 0, multi(remove("/app/a"), remove("/app/b"))],
+    [1, 0, remove("/lock")],
+    [1, 20, multi(remove("/app/c"), remove("/app/d"), remove("/app/e"))],
+    [1, 40, remove("/app/f")],
+    [1, 60, multi(remove("/app/g"), remove("/app"))],
+  ];
+  expect(tallies("/", steps)).toEqual(["8 with /app in 1-5", "1 with /lock in 2-2"]);
+});
+
 test("a session that never pauses does not join what it deletes hours apart", () => {
   const steps = Array.from({ length: 1200 }, (_, at): Step => {
     return [1, at * 30, remove(at % 120 === 0 ? `/top-${at}` : `/q/${at}`)];

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { registerBackup, registerBlame, registerInspect } from "../../src/cli/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
@@ -119,6 +120,8 @@ test("an undo has the writes between a session's deletions, and names what it ke
     await client.create(node, "v1", { parents: "persistent" });
   await admin.deleteSubtree("/old");
   await admin.delete("/inv/tmp");
+  // After such a pause, the recursive deletion is another command.
+  await sleep(2500);
   await client.setData("/inv/cfg", "v2");
   await client.create("/inv/order-7", "paid");
   await admin.deleteSubtree("/inv");
@@ -127,7 +130,7 @@ test("an undo has the writes between a session's deletions, and names what it ke
   await client.create("/inv/limit", "default", { parents: "persistent" });
   const blame = () => run("blame", ensemble.member(1).dataFolder, "/", ...filter);
   await eventually("the deletion is logged", async () => {
-    return (await blame()).lines[0] === "'/inv' and 4 nodes below it were deleted by a client";
+    return (await blame()).lines[0] === "'/inv' and 3 nodes below it were deleted by a client";
   });
   const { lines } = await blame();
   expect(lines).toContain("'/old' and 1 node below it were deleted by a client");
@@ -136,5 +139,5 @@ test("an undo has the writes between a session's deletions, and names what it ke
   await client.sync("/inv");
   const texts = ["cfg", "order-7", "limit"].map((name) => client.getText(`/inv/${name}`));
   expect((await Promise.all(texts)).map(({ text }) => text)).toEqual(["v2", "paid", "default"]);
-  expect(await client.exists("/old")).toBeNull();
+  for (const path of ["/old", "/inv/tmp"]) expect(await client.exists(path)).toBeNull();
 });

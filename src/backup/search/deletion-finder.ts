@@ -4,7 +4,7 @@
  */
 import { OpCode, effectiveParts, parentPath, type DecodedTxn } from "../../wire/index.ts";
 import { createdBy, deletedNodes } from "./deleted-nodes.ts";
-import { Tally, commonAncestor, isSoonAfter } from "./deletion.ts";
+import { Tally, commonAncestor } from "./deletion.ts";
 import type { Cause, DeletedNode, Deletion, Session } from "./deletion.ts";
 import { EphemeralNodes } from "./ephemeral-nodes.ts";
 import { filterTxn, isWithin, type TxnFilter } from "./filter-txn.ts";
@@ -96,8 +96,7 @@ export class DeletionFinder {
   #addAbove({ above, open }: Actor, node: DeletedNode): void {
     for (const ancestor of this.#ancestors.filter((each) => isWithin(node.path, each))) {
       const earlier = above.get(ancestor);
-      const isContinued = earlier !== undefined && isSoonAfter(earlier.last, node.decoded.header);
-      const run = isContinued ? earlier : new Tally(node);
+      const run = earlier?.isContinuedBy(node) === true ? earlier : new Tally(node);
       run.add(node);
       above.set(ancestor, run);
       if (node.path !== ancestor) continue;

@@ -1,9 +1,11 @@
 /** A deletion as `blame` understands it: related znodes that one session has removed in one go. */
-import { parentPath, type DecodedTxn, type TxnHeader } from "../../wire/index.ts";
+import { OpCode, parentPath, type DecodedTxn, type TxnHeader } from "../../wire/index.ts";
 import { isWithin } from "./filter-txn.ts";
 
 /** A longer pause between two requests of a session separates two deletions. */
 const PAUSE_MS_MAX = 60_000;
+/** A program sends its next request within this time, and a person takes longer. */
+const PROMPT_MS_MAX = 2000;
 
 export type Cause =
   /** A client asked for it. */
@@ -30,10 +32,35 @@ export interface DeletedNode {
   readonly kind: "persistent" | "ephemeral" | "transient";
 }
 
-/** All znodes that a session has deleted at and below one path, from `first` to `last`. */
-export class Tally {
-  readonly first: TxnHeader;
+/** How a session has been deleting. It tells whether the next transaction goes on with that. */
+export class Pace {
   last: TxnHeader;
+  /** The most operations in one transaction. */
+  #batchMax = 0;
+
+  constructor(last: TxnHeader) {
+    this.last = last;
+  }
+
+  add({ decoded }: DeletedNode): void {
+    this.last = decoded.header;
+    this.#batchMax = Math.max(this.#batchMax, batchOf(decoded));
+  }
+
+  /**
+   * A pause alone may be a failover or a rate limit. But a recursive deletion begins with its
+   * largest batch, so a much larger batch after a pause is another command.
+   */
+  isContinuedBy({ decoded }: DeletedNode): boolean {
+    const { timeMs } = decoded.header;
+    if (timeMs - this.last.timeMs <= PROMPT_MS_MAX) return true;
+    return isSoonAfter(this.last.timeMs, timeMs) && batchOf(decoded) < 2 * this.#batchMax;
+  }
+}
+
+/** All znodes that a session has deleted at and below one path, from `first` to `last`. */
+export class Tally extends Pace {
+  readonly first: TxnHeader;
   lastNode: DeletedNode;
   /** The lowest node that is at or above all deleted nodes. */
   root: string;
@@ -45,17 +72,17 @@ export class Tally {
 
   /** The node is not counted until it is added. */
   constructor(node: DeletedNode) {
+    super(node.decoded.header);
     this.first = node.decoded.header;
-    this.last = this.first;
     this.lastNode = node;
     this.root = node.path;
   }
 
-  add(node: DeletedNode): void {
-    const { path, decoded, kind } = node;
+  override add(node: DeletedNode): void {
+    super.add(node);
+    const { path, kind } = node;
     this.root = commonAncestor(this.root, path);
     this.isRootDeleted = path === this.root;
-    this.last = decoded.header;
     this.lastNode = node;
     this.count += 1;
     if (kind === "ephemeral") this.ephemeralCount += 1;
@@ -74,9 +101,13 @@ export interface Deletion {
   whole?: Tally;
 }
 
-/** Whether a transaction follows another soon enough to be a part of the same deletion. */
-export function isSoonAfter(earlier: TxnHeader, later: TxnHeader): boolean {
-  return later.timeMs - earlier.timeMs <= PAUSE_MS_MAX;
+/** Whether transactions at these times are close enough to be parts of one deletion. */
+export function isSoonAfter(earlierMs: number, laterMs: number): boolean {
+  return laterMs - earlierMs <= PAUSE_MS_MAX;
+}
+
+function batchOf({ txn }: DecodedTxn): number {
+  return txn.type === OpCode.multi ? txn.txns.length : 1;
 }
 
 /** Returns the lowest znode that is at or above both. */

@@ -10,8 +10,7 @@
  * A deletion is therefore always all that a session deleted below one path between two zxids, which
  * is how an undo names it.
  */
-import type { TxnHeader } from "../../wire/index.ts";
-import { Tally, isSoonAfter, type DeletedNode, type Deletion } from "./deletion.ts";
+import { Pace, Tally, isSoonAfter, type DeletedNode, type Deletion } from "./deletion.ts";
 
 /** Fewer siblings are deleted for separate reasons, and are few enough to be listed separately. */
 const SWEEP_CHILDREN_MIN = 5;
@@ -19,8 +18,7 @@ const SWEEP_CHILDREN_MIN = 5;
 const ENDED_MAX = 1000;
 
 /** A znode at or below which the session has deleted. */
-class Branch {
-  last: TxnHeader;
+class Branch extends Pace {
   run: Tally | undefined;
   /** Set once the run is one deletion. The branch then has no children. */
   deletion: Deletion | undefined;
@@ -29,10 +27,6 @@ class Branch {
   readonly children = new Map<string, Branch>();
   /** Deletions below it that have ended, but may still become a part of a larger one. */
   readonly ended: Deletion[] = [];
-
-  constructor(last: TxnHeader) {
-    this.last = last;
-  }
 
   /** Returns the deletions at and below it. */
   list(): Deletion[] {
@@ -72,10 +66,9 @@ export class OpenDeletions {
 
   /** @param scope the lowest znode at or above all that the node's transaction deletes. */
   addDeleted(node: DeletedNode, scope: string): void {
-    const { header } = node.decoded;
-    let parent = (this.#top ??= new Branch(header));
+    let parent = (this.#top ??= new Branch(node.decoded.header));
     for (const path of this.#pathsDownTo(node.path)) {
-      const branch = this.#enter(parent, path, header);
+      const branch = this.#enter(parent, path, node);
       if (branch === null) return;
       const run = (branch.run ??= new Tally(node));
       run.add(node);
@@ -103,23 +96,25 @@ export class OpenDeletions {
   }
 
   /** Returns the branch to continue in; null if it has made its parent's run one deletion. */
-  #enter(parent: Branch, path: string, header: TxnHeader): Branch | null {
+  #enter(parent: Branch, path: string, node: DeletedNode): Branch | null {
+    const { header } = node.decoded;
     const { children, run } = parent;
     const known = children.get(path);
-    const isContinued = known !== undefined && !known.isDeleted && isSoonAfter(known.last, header);
+    const isContinued = known !== undefined && !known.isDeleted && known.isContinuedBy(node);
     if (!isContinued) this.#endChild(parent, path);
     children.delete(path);
     const [oldest] = children;
     if (oldest !== undefined && children.size + 1 >= SWEEP_CHILDREN_MIN) {
       const [oldestPath, { last }] = oldest;
-      if (run !== undefined && last.zxid >= run.first.zxid && isSoonAfter(last, header)) {
+      const isRecent = isSoonAfter(last.timeMs, header.timeMs);
+      if (run !== undefined && last.zxid >= run.first.zxid && isRecent) {
         this.#join(parent, run);
         return null;
       }
       this.#endChild(parent, oldestPath);
     }
     const branch = isContinued ? known : new Branch(header);
-    branch.last = header;
+    branch.add(node);
     children.set(path, branch);
     return branch;
   }

@@ -2,6 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import {
@@ -142,13 +143,15 @@ describeInBrowser("backups", () => {
     expect(await read("/kafka/controller")).toBe("2");
   });
 
-  test("an undo has the writes during its deletion, and names what it keeps", async () => {
+  test("an undo has the writes between two deletions, and names what it keeps", async () => {
     const admin = await connect(ensemble.connectString());
     onTestFinished(() => admin.close());
     for (const path of ["/inv/tmp", "/inv/cfg", "/inv/limit", "/unrelated/a"])
       await put(path, "v1");
     await admin.deleteSubtree("/unrelated");
     await admin.delete("/inv/tmp");
+    // After such a pause, the recursive deletion is another command.
+    await sleep(2500);
     await client.setData("/inv/cfg", "v2");
     await put("/inv/order-7", "paid");
     await admin.deleteSubtree("/inv");
@@ -156,19 +159,19 @@ describeInBrowser("backups", () => {
     await untilArchived();
     const page = await openPage(site, "/backups");
     await page.getByRole("radio", { name: /^\/unrelated 2 znodes/u }).waitFor();
-    await page.getByRole("radio", { name: /^\/inv 5 znodes/u }).check();
+    await page.getByRole("radio", { name: /^\/inv 4 znodes/u }).check();
     expect(await page.getByLabel("Also delete").count()).toBe(0);
     await page.getByLabel("Continue sequence numbers").uncheck();
     await button(page, "Compare").click();
-    await expectText(region(page, "Comparison"), counts(3, 0, 0, 2));
+    await expectText(region(page, "Comparison"), counts(2, 0, 0, 2));
     await expectText(region(page, "Comparison"), "This keeps 1 existing znode whose value or ACL");
     const kept = page.getByRole("list", { name: "Kept differences" });
     await expectText(kept, /\/inv\/limit\s+now\s+default.*\s+backup\s+v1/u);
     await expectAccessible(page);
-    await confirm(page, 3, "Restore");
-    await expectText(region(page, "Restore"), /3 created.*Kept 1 existing .*: \/inv\/limit\./u);
-    const paths = ["/inv/cfg", "/inv/order-7", "/inv/limit", "/unrelated"];
-    expect(await Promise.all(paths.map(read))).toEqual(["v2", "paid", "default", null]);
+    await confirm(page, 2, "Restore");
+    await expectText(region(page, "Restore"), /2 created.*Kept 1 existing .*: \/inv\/limit\./u);
+    const paths = ["/inv/cfg", "/inv/order-7", "/inv/limit", "/unrelated", "/inv/tmp"];
+    expect(await Promise.all(paths.map(read))).toEqual(["v2", "paid", "default", null, null]);
   });
 
   test("the list of deletions omits a restore's own writes, says when it is cut, and filters", async () => {
