@@ -46,6 +46,7 @@ export { runInWorker } from "./jobs/run-in-worker.ts";
 export { ArchiveHistory } from "./search/archive-history.ts";
 export type { Cause, Deletion, Tally } from "./search/deletion.ts";
 export { formatSpan, parseSpan, type DeletionSpan } from "./search/deletion-span.ts";
+export type { FoundDeletion } from "./search/deletion-finder.ts";
 export { exportDeletion } from "./search/export-deletion.ts";
 export { canUndo, findDeletions, type DeletionSearch } from "./search/find-deletions.ts";
 export { WHOLE, type History, type HistoryFaults, type HistoryPart } from "./search/history.ts";

@@ -171,6 +171,22 @@ test("the last deletion of the node itself comes before larger ones", () => {
   expect(tallies("/app", steps)).toEqual(["1 with /app in 7-7", "6 with /app in 2-5"]);
 });
 
+test("an undo begins at the highest parent that is gone too", () => {
+  const steps: Step[] = [
+    [1, 0, multi(remove("/a/box/job/1"), remove("/a/box/job"))],
+    [0, 70, { type: OpCode.deleteContainer, path: "/a/box" }],
+    [2, 80, remove("/a")],
+    [2, 90, create("/a")],
+    [2, 90, create("/a/box")],
+  ];
+  for (const path of ["/", "/a/box/job", "/a/box/job/1"]) {
+    const rootAfter = (count: number) =>
+      find(path, steps.slice(0, count), { session: 1n }).deletions[0]?.undoRoot;
+    const roots = ["/a/box/job", "/a/box", "/a", "/a/box", "/a/box/job"];
+    expect([1, 2, 3, 4, 5].map(rootAfter)).toEqual(roots);
+  }
+});
+
 test("a failed multi has deleted nothing", () => {
   const failed = multi(remove("/app"), { type: OpCode.error, err: -101 });
   expect(find("/app", [[1, 0, failed]])).toEqual({ deletions: [], count: 0 });

@@ -19,6 +19,7 @@ const [ADMIN, OWNER] = [1n, 2n];
 interface Source {
   readonly words: Readonly<Record<"blame" | "log", readonly string[]>>;
   commit(txn: Txn, session: bigint): void;
+  pause(ms: number): void;
   /** Ends a log or a segment. */
   cut(): Promise<void>;
   snapshot(): Promise<void>;
@@ -39,6 +40,7 @@ async function archive(): Promise<Source & { readonly store: FolderStore }> {
       history.skewMs -= 59_000;
       history.commit(txn, session);
     },
+    pause: (ms) => void (history.skewMs += ms),
     cut: () => history.addSegment(next, (next = history.payloads.length) - 1),
     snapshot: () => history.addBase(),
     now: () => new Date(history.timeMs).toISOString(),
@@ -60,6 +62,7 @@ async function server(): Promise<Source> {
   return {
     words: { blame: ["blame", data, "--data-log-dir", log], log: ["inspect", "log", log] },
     commit: (txn, session) => history.apply(txn, session),
+    pause: (ms) => void (history.timeMs += ms),
     cut: async () => void history.roll(),
     snapshot: async () => void history.snapshot(),
     now: () => new Date(history.timeMs).toISOString(),
@@ -104,6 +107,7 @@ async function fill(source: Source): Promise<string[]> {
 /** Ends the history with a small part. Returns when its deletions begin. */
 async function finish(source: Source, closedPaths: string[] | null): Promise<string> {
   source.commit(create("/last", 4), ADMIN);
+  source.pause(3_600_000);
   source.commit({ type: OpCode.delete, path: "/app/lock" }, ADMIN);
   const since = source.now();
   source.commit({ type: OpCode.closeSession, paths: closedPaths }, OWNER);
@@ -158,6 +162,41 @@ test.for(sources)("without a recent snapshot, blame reads no more of %s", async 
   const { found, parts } = await run(source, "blame", "/app", "--since", since);
   expect(parts).toBeLessThan(4);
   expect(found).toMatchObject([{ deletionCount: 2, deletions: [{ root: "/app" }, {}] }]);
+});
+
+test.for(sources)("a range that cuts a deletion in %s finds all of it", async ([, open]) => {
+  const source = await open();
+  await fill(source);
+  const times: string[] = [];
+  for (const path of ["/app/lock", "/app/member", "/app"]) {
+    source.commit({ type: OpCode.delete, path }, ADMIN);
+    times.push(source.now());
+    await source.cut();
+    source.pause(50_000);
+  }
+  const middle = times[1]!;
+  const { found, parts } = await run(source, "blame", "/", "--since", middle, "--until", middle);
+  expect(found).toMatchObject([{ deletions: [{ root: "/app", nodeCount: 3 }] }]);
+  expect(parts).toBeLessThan(PARTS * 0.8);
+});
+
+test.for(sources)("blame warns of a deletion that outlasts its search of %s", async ([, open]) => {
+  const source = await open();
+  const paths = Array.from({ length: 200 }, (_, at) => `/n${at}`);
+  for (const [at, path] of paths.entries()) source.commit(create(path, at + 2), ADMIN);
+  const times: string[] = [];
+  for (const path of paths) {
+    source.pause(9000);
+    source.commit({ type: OpCode.delete, path }, ADMIN);
+    if (times.push(source.now()) % 10 === 0) await source.cut();
+  }
+  const gapsOf = async (...options: string[]) => {
+    return (await run(source, "blame", "/", ...options)).found[0]!["gaps"];
+  };
+  const warning = [expect.stringContaining("'/' may reach beyond the searched range")];
+  expect(await gapsOf("--since", times[150]!)).toEqual(warning);
+  expect(await gapsOf("--until", times[50]!)).toEqual(warning);
+  expect(await gapsOf("--since", times[40]!, "--until", times[160]!)).toEqual([]);
 });
 
 test.for(sources)("the log of %s is read from --since to --until", async ([, open]) => {

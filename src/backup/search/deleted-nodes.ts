@@ -34,7 +34,7 @@ export function createdBy(part: SingleTxn): string | undefined {
   return changeTypeOf(part) === "create" && "path" in part ? part.path : undefined;
 }
 
-function removedBy(part: SingleTxn): readonly string[] {
+export function removedBy(part: SingleTxn): readonly string[] {
   if ("paths" in part) return part.paths ?? [];
   return changeTypeOf(part) === "delete" && "path" in part ? [part.path] : [];
 }

@@ -8,19 +8,26 @@ import { Tally, commonAncestor } from "./deletion.ts";
 import type { Cause, DeletedNode, Deletion, Session } from "./deletion.ts";
 import { EphemeralNodes } from "./ephemeral-nodes.ts";
 import { filterTxn, isWithin, type TxnFilter } from "./filter-txn.ts";
+import { LostParents } from "./lost-parents.ts";
 import { OpenDeletions } from "./open-deletions.ts";
 
 const OWNED_MAX = 3;
 
+/** A deletion that overlaps the time range is found whole. */
 export interface DeletionQuery extends Omit<TxnFilter, "path" | "type"> {
   readonly limit: number;
   /** Only these deletions are counted. @default all */
   readonly accepts?: ((deletion: Deletion) => boolean) | undefined;
 }
 
+export interface FoundDeletion extends Deletion {
+  /** The path to export for an undo: the deletion's root, or an ancestor that is gone too. */
+  readonly undoRoot: string;
+}
+
 export interface Findings {
   /** The last deletion of the node itself, and then the largest ones. */
-  readonly deletions: readonly Deletion[];
+  readonly deletions: readonly FoundDeletion[];
   /** The number of all deletions, also of those beyond the limit. */
   readonly count: number;
 }
@@ -40,6 +47,7 @@ export class DeletionFinder {
   readonly #filter: TxnFilter;
   readonly #query: DeletionQuery;
   readonly #actors = new Map<bigint, Actor>();
+  readonly #lostParents: LostParents;
   #largest: Deletion[] = [];
   #ofNode: Deletion | undefined;
   #count = 0;
@@ -47,7 +55,8 @@ export class DeletionFinder {
   constructor(path: string, query: DeletionQuery) {
     this.#path = path;
     this.#query = query;
-    this.#filter = { ...query, type: ["delete"] };
+    this.#filter = { ...query, since: -Infinity, until: Infinity, type: ["delete"] };
+    this.#lostParents = new LostParents(path);
     for (let at = path; at !== "/"; at = parentPath(at)) this.#ancestors.push(parentPath(at));
   }
 
@@ -58,6 +67,7 @@ export class DeletionFinder {
     const whole = this.ephemerals.complete(decoded);
     if (filterTxn(whole, this.#filter) !== null) this.#addDeleted(actor, whole);
     this.ephemerals.apply(decoded);
+    this.#lostParents.apply(decoded);
     if (actor.open !== undefined || actor.above.size > 0) this.#addCreated(actor, decoded);
     if (txn.type === OpCode.createSession) {
       actor.session.began = { timeMs: header.timeMs, timeoutMs: txn.timeoutMs };
@@ -72,8 +82,12 @@ export class DeletionFinder {
   end(): Findings {
     for (const actor of this.#actors.values()) this.#close(actor);
     const first = this.#ofNode === undefined ? [] : [this.#ofNode];
-    const deletions = [...new Set([...first, ...this.#largest.sort(bySizeAndAge)])];
-    return { deletions: deletions.slice(0, this.#query.limit), count: this.#count };
+    const ranked = [...new Set([...first, ...this.#largest.sort(bySizeAndAge)])];
+    const deletions = ranked.slice(0, this.#query.limit).map((deletion) => {
+      const { root } = deletion.whole ?? deletion.tally;
+      return { ...deletion, undoRoot: this.#lostParents.topOf(root) };
+    });
+    return { deletions, count: this.#count };
   }
 
   #actorOf(id: bigint): Actor {
@@ -131,10 +145,10 @@ export class DeletionFinder {
   }
 
   #rank(deletion: Deletion): void {
-    const { limit, accepts } = this.#query;
-    if (accepts?.(deletion) === false) return;
+    const { limit, accepts, since = -Infinity, until = Infinity } = this.#query;
+    const { root, isRootDeleted, first, last } = deletion.tally;
+    if (last.timeMs < since || first.timeMs > until || accepts?.(deletion) === false) return;
     this.#count += 1;
-    const { root, isRootDeleted, last } = deletion.tally;
     const isNewest = last.zxid >= (this.#ofNode?.tally.last.zxid ?? 0n);
     if (root === this.#path && isRootDeleted && isNewest) this.#ofNode = deletion;
     if (this.#largest.push(deletion) < 2 * limit) return;

@@ -49,7 +49,7 @@ export async function exportDeletion(
   if (fault !== null) warnings.push(`Data may be missing or wrong: ${fault.message}`);
   if (repeated !== undefined) {
     const kept = "The export has the last version of such znodes";
-    const older = `For the first, use --before ${formatHex(first)}`;
+    const older = `The first is in the state before the deletion: --before ${formatHex(first)}`;
     warnings.push(`'${repeated}' was recreated and deleted again. ${kept}. ${older}`);
   }
   const header = { path, chroot: "", zxid, timeMs, source: history.title };

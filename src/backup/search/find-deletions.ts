@@ -1,9 +1,12 @@
 /** Searches a history for deletions, for `blame` and the console. */
 import { OpCode, type DecodedTxn, type TxnHeader } from "../../wire/index.ts";
 import { DeletionFinder, type DeletionQuery, type Findings } from "./deletion-finder.ts";
-import type { Deletion, Session, Tally } from "./deletion.ts";
+import { isSoonAfter, type Deletion, type Session, type Tally } from "./deletion.ts";
 import type { History } from "./history.ts";
 import { lookUp, readRange, type RangeRead } from "./read-range.ts";
+
+/** A deletion that crosses an end of the range is followed for this time. */
+const MARGIN_MS = 600_000;
 
 export interface DeletionSearch extends Omit<DeletionQuery, "accepts"> {
   /** Whether to find only the deletions by clients that can be undone. @default false */
@@ -15,7 +18,7 @@ export interface DeletionsFound extends Findings {
   readonly searched: { readonly from: TxnHeader; readonly to: TxnHeader } | null;
   /** Whether the history goes on after `searched`. */
   readonly hasLater: boolean;
-  /** A message for each part of the history that could not be read. */
+  /** A message for each part of the history that is unreadable, or unread but may matter. */
   readonly gaps: readonly string[];
 }
 
@@ -39,8 +42,10 @@ export async function findDeletions(
     onProgress?.(seen.count);
   };
   const { ephemerals } = finder;
-  const read = await readRange(history, search, { add, ephemerals, wantsOwners: true });
+  const reader = { add, ephemerals, wantsOwners: true, marginMs: MARGIN_MS };
+  const read = await readRange(history, search, reader);
   const findings = finder.end();
+  const cuts = new Set(findings.deletions.flatMap((deletion) => describeCut(deletion, read)));
   const byClients = findings.deletions.filter(({ cause }) => cause !== "nodeExpired");
   await dateSessions(history, read, [...new Set(byClients.map(({ session }) => session))]);
   const { from, to } = seen;
@@ -48,13 +53,27 @@ export async function findDeletions(
     ...findings,
     searched: from && to ? { from, to } : null,
     hasLater: read.later.length > 0,
-    gaps: [...read.gaps, ...read.damage],
+    gaps: [...read.gaps, ...read.damage, ...cuts],
   };
 }
 
 /** Whether the history has the data of any of these znodes. */
 export function canUndo(history: History, { persistentCount, first }: Tally): boolean {
   return persistentCount > 0 && history.canRecoverBefore(first.zxid);
+}
+
+/** Warns of a deletion that may go on in an unread part. Its session must not be dated yet. */
+function describeCut(deletion: Deletion, { earlier, later }: RangeRead): string[] {
+  const { cause, session, tally, whole } = deletion;
+  const { root, first, last, persistentCount } = whole ?? tally;
+  if (cause !== "request" || persistentCount === 0) return [];
+  const beforeMs = session.began === undefined ? earlier.at(-1)?.toMs : undefined;
+  const afterMs = session.endedMs === undefined ? later[0]?.fromMs : undefined;
+  const isCut =
+    isSoonAfter(beforeMs ?? -Infinity, first.timeMs) ||
+    isSoonAfter(last.timeMs, afterMs ?? Infinity);
+  const advice = "To undo all of it, search a longer period";
+  return isCut ? [`The deletion at '${root}' may reach beyond the searched range. ${advice}`] : [];
 }
 
 /** Looks for the starts and ends that the range lacks: next to it, and where the history begins. */

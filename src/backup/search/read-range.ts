@@ -22,6 +22,8 @@ export interface RangeReader {
   readonly ephemerals?: EphemeralNodes | undefined;
   /** Whether it needs them for more than session ends that do not list their znodes. */
   readonly wantsOwners?: boolean;
+  /** The time that it also wants on each side of the range, as far as that is cheap. */
+  readonly marginMs?: number;
 }
 
 export interface RangeRead extends HistoryFaults {
@@ -36,9 +38,15 @@ export async function readRange(
   range: TimeRange,
   reader: RangeReader,
 ): Promise<RangeRead> {
-  const { ephemerals, wantsOwners = false } = reader;
+  const { ephemerals, wantsOwners = false, marginMs = 0 } = reader;
   const parts = await history.listParts();
-  const [from, to] = findIndexes(parts, range);
+  const { since = -Infinity, until = Infinity } = range;
+  const [first, end] = findIndexes(parts, range);
+  const bytesMax = Math.max(LOOKUP_BYTES, costOf(parts.slice(first, end)));
+  const before = parts.slice(0, first).reverse();
+  const from = first - countWhile(before, ({ toMs }) => toMs >= since - marginMs, bytesMax);
+  const after = parts.slice(end);
+  const to = end + countWhile(after, ({ fromMs }) => fromMs <= until + marginMs, bytesMax);
   const earlier = parts.slice(0, from);
   const later = parts.slice(to);
   const span = { after: earlier.at(-1)?.upTo ?? WHOLE.after, upTo: later[0]?.after };
@@ -51,7 +59,6 @@ export async function readRange(
     if (ephemerals !== undefined) await loadEphemerals(history, snapshot, upTo, ephemerals);
   };
   const leadIn = earlier.filter(({ upTo = 0n }) => upTo > (snapshot?.zxid ?? 0n));
-  const bytesMax = Math.max(LOOKUP_BYTES, costOf(parts.slice(from, to)));
   const isCheap = (snapshot?.bytes ?? 0) + costOf(leadIn) <= bytesMax;
   if (wantsOwners && lacksOwners && isCheap) await loadOwners(span.after);
   const faults = await history.read(span, (decoded) => {
@@ -72,6 +79,20 @@ function findIndexes(parts: readonly HistoryPart[], range: TimeRange): [number, 
   // The nearest part of an empty range shows the user where the history begins or ends.
   const from = first === -1 ? Math.max(0, parts.length - 1) : first;
   return [from, Math.max(from, last) + 1];
+}
+
+/** Counts the leading parts that are wanted, until they cost `bytesMax`. */
+function countWhile(
+  parts: readonly HistoryPart[],
+  isWanted: (part: HistoryPart) => boolean,
+  bytesMax: number,
+): number {
+  let bytes = 0;
+  for (const [index, part] of parts.entries()) {
+    if (bytes >= bytesMax || !isWanted(part)) return index;
+    bytes += costOf([part]);
+  }
+  return parts.length;
 }
 
 /** Replaces the content of `ephemerals` with the ephemeral znodes after the transaction `upTo`. */

@@ -15,6 +15,8 @@ export interface RecentNodes extends DeletionSpan {
 export interface RecentDeletions {
   readonly deletions: readonly (RecentNodes & {
     readonly session: bigint;
+    /** The path to export for an undo. */
+    readonly undoRoot: string;
     /** The deletion of a node above the path, which this one is a part of. */
     readonly partOf: RecentNodes | null;
   })[];
@@ -38,8 +40,9 @@ export async function findRecentDeletions(
   const since = ((await history.listParts()).at(-1)?.toMs ?? 0) - withinMs;
   const search = { since, limit, undoable: true };
   const { deletions, count, gaps } = await findDeletions(history, path, search);
-  const shown = deletions.map(({ session, tally, whole }) => {
-    return { ...nodesOf(tally), session: session.id, partOf: whole ? nodesOf(whole) : null };
+  const shown = deletions.map(({ session, tally, whole, undoRoot }) => {
+    const partOf = whole ? nodesOf(whole) : null;
+    return { ...nodesOf(tally), session: session.id, undoRoot, partOf };
   });
   return { deletions: shown, count, gaps };
 }

@@ -39,6 +39,8 @@ export interface ShownDeletion extends ShownNodes {
   readonly transaction: Record<string, unknown>;
   /** The command that brings the nodes back; null if none can. */
   readonly undo: string | null;
+  /** The path that it exports: the deletion's root, or an ancestor that is gone too. */
+  readonly undoRoot: string;
 }
 
 export interface ShownSession {

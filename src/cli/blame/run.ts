@@ -2,7 +2,7 @@
 import { shellWord } from "../../base/index.ts";
 import { canUndo, findDeletions, formatSpan, isServerFolder } from "../../backup/index.ts";
 import type { Deletion, DeletionSearch, DeletionSpan } from "../../backup/index.ts";
-import type { FilteredTxn, Tally } from "../../backup/index.ts";
+import type { FilteredTxn, FoundDeletion, Tally } from "../../backup/index.ts";
 import { OpCode } from "../../wire/index.ts";
 import { toShownPoint } from "../backup/recovery-point-text.ts";
 import { describeTxn, timeText } from "../shared/history/format-txn.ts";
@@ -27,17 +27,17 @@ export async function runBlame(
   const onProgress = output.progress.of("Transactions read");
   const found = await findDeletions(history, path, flags, onProgress);
   const { deletions, count, searched, gaps, hasLater } = found;
-  const undoOf = (tally: Tally): string | null => {
-    const { root, first, last } = tally;
-    const undo = { source, root, first: first.zxid, last: last.zxid };
-    return canUndo(history, tally) ? undoCommand(undo, flags) : null;
+  const undoOf = ({ whole, tally, undoRoot: root }: FoundDeletion): string | null => {
+    const nodes = whole ?? tally;
+    const undo = { source, root, first: nodes.first.zxid, last: nodes.last.zxid };
+    return canUndo(history, nodes) ? undoCommand(undo, flags) : null;
   };
   const report: BlameReport = {
     path,
     searched: searched && { from: toShownPoint(searched.from), to: toShownPoint(searched.to) },
     gaps,
     deletionCount: count,
-    deletions: deletions.map((each) => showDeletion(each, undoOf(each.whole ?? each.tally))),
+    deletions: deletions.map((each) => showDeletion(each, undoOf(each))),
   };
   const verify = await verifyCommand(source, flags);
   const context = { nowMs: deps.clock.wallMs(), verify, hasLater };
@@ -62,8 +62,8 @@ async function verifyCommand(source: string, flags: HistoryFlags): Promise<strin
   return `ensemble ${words.join(" ")}`;
 }
 
-function showDeletion(deletion: Deletion, undo: string | null): ShownDeletion {
-  const { cause, tally, whole } = deletion;
+function showDeletion(deletion: FoundDeletion, undo: string | null): ShownDeletion {
+  const { cause, tally, whole, undoRoot } = deletion;
   return {
     ...showNodes(tally),
     cause,
@@ -71,6 +71,7 @@ function showDeletion(deletion: Deletion, undo: string | null): ShownDeletion {
     partOf: whole === undefined ? null : showNodes(whole),
     transaction: describeTxn(narrowToPath(tally.lastNode), false),
     undo,
+    undoRoot,
   };
 }
 

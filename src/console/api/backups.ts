@@ -53,6 +53,8 @@ export interface ArchiveSummary {
 export interface DeletionView {
   /** The lowest common ancestor of the deleted nodes. */
   readonly path: string;
+  /** The path to restore: `path`, or an ancestor that is gone too. */
+  readonly undoPath: string;
   readonly nodeCount: number;
   readonly session: string;
   /** The first transaction, and its time. */

@@ -7,14 +7,15 @@ import type { DeletionList, DeletionView } from "../api/backups.ts";
 /** @param chroot the znode that the console shows as the root. */
 export function listDeletions(found: RecentDeletions, chroot: string): DeletionList {
   const views = new Map<string, DeletionView>();
-  for (const { session, partOf, ...own } of found.deletions) {
+  const pathOf = (root: string): string => pathAt("/", subpathIn(chroot, root) ?? "");
+  for (const { session, undoRoot, partOf, ...own } of found.deletions) {
     // A znode that went with its parent can only come back with it.
     const isPart = partOf !== null && subpathIn(chroot, partOf.root) !== null;
     const { root, nodeCount, first, last, timeMs } = isPart ? partOf : own;
-    const path = pathAt("/", subpathIn(chroot, root) ?? "");
+    const paths = { path: pathOf(root), undoPath: pathOf(undoRoot) };
     const zxids = { zxid: formatHex(first), lastZxid: formatHex(last) };
-    const view = { path, nodeCount, session: formatHex(session), ...zxids, timeMs };
-    views.set(`${view.zxid}${path}`, view);
+    const view = { ...paths, nodeCount, session: formatHex(session), ...zxids, timeMs };
+    views.set(`${view.zxid}${view.path}`, view);
   }
   const deletions = [...views.values()].sort((left, right) => {
     return Number(BigInt(right.zxid) - BigInt(left.zxid));

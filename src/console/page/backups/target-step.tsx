@@ -55,8 +55,8 @@ function Deletions({ view: { cannot }, target, onChange }: Props): JSX.Element {
   return (
     <DeletionPicker
       chosenZxid={zxidOf(target)}
-      onChoose={({ zxid, lastZxid, path }) => {
-        onChange({ ...target, when: { kind: "deletion", zxid, lastZxid } }, path);
+      onChoose={({ zxid, lastZxid, undoPath }) => {
+        onChange({ ...target, when: { kind: "deletion", zxid, lastZxid } }, undoPath);
       }}
     />
   );
