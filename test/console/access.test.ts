@@ -1,9 +1,11 @@
 /** Who may use the console, and what each permission allows. */
+import { request, type IncomingMessage } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { nullLogger as logger } from "../../src/base/index.ts";
 import { calls } from "../../src/console/api/calls.ts";
 import { acceptToken, type Authorizer } from "../../src/console/authorizer.ts";
 import { EnsembleContext, createTokenAuthorizer, startConsole } from "../../src/console/index.ts";
+import type { Relay } from "../../src/console/http/relay.ts";
 import { systemTimers } from "../../src/system/index.ts";
 import { Perms, openAcl } from "../../src/wire/index.ts";
 import { startLocal } from "../server/support/local-server.ts";
@@ -38,7 +40,12 @@ async function start({ serverPort = 0, isRelay = false, turnMs = 500 } = {}) {
     return createTokenAuthorizer("token", { ensemble, caller });
   };
   const admit: Authorizer["admit"] = (token, key) => authorizer().admit(token, key);
-  const relay = { ...acceptToken("token"), token: vi.fn(), lacks: {}, send: vi.fn() };
+  const relay = {
+    ...acceptToken("token"),
+    token: vi.fn(),
+    lacks: {},
+    send: vi.fn<Relay["send"]>(),
+  };
   const gate = isRelay ? relay : { ...acceptToken("token"), admit };
   const running = await startConsole({
     host,
@@ -65,7 +72,7 @@ async function start({ serverPort = 0, isRelay = false, turnMs = 500 } = {}) {
     const lines = (await post(name, TOKEN, input)).body.toString().trim().split("\n");
     return JSON.parse(lines.at(-1) ?? "") as object;
   };
-  return { state, post, status, site, ask, ensemble };
+  return { state, post, status, site, ask, ensemble, relay, port: running.port };
 }
 
 test.for([false, true])("every route needs the token (relay: %s)", async (isRelay) => {
@@ -151,6 +158,29 @@ test("a ticket is valid once", async () => {
   const ticket = await ask("followNode", { path: "/" });
   expect(await ask("resume", ticket)).toHaveProperty("ticket");
   expect(await ask("resume", ticket)).toMatchObject({ failure: { code: "notServing" } });
+});
+
+test("a relay passes on the turns of a stream, and each one is authorized", async () => {
+  const { root, port: serverPort } = await startLocal();
+  const { state, port } = await start({ serverPort, turnMs: 1 });
+  const { relay, site, ask } = await start({ isRelay: true });
+  relay.token.mockResolvedValue("token");
+  relay.send.mockImplementation(({ path, headers, body, signal }) => {
+    const options = { host, port, path, method: "POST", headers: { ...JSON_TYPE, ...headers } };
+    return new Promise<IncomingMessage>((resolve, reject) => {
+      request({ ...options, signal }, resolve)
+        .on("error", reject)
+        .end(body);
+    });
+  });
+  for await (const view of site.stream("followNode", { path: "/" })) {
+    if (JSON.stringify(view).includes("later")) break;
+    await root.setData("/", "later");
+  }
+  const ticket = await ask("resume", await ask("followNode", { path: "/" }));
+  expect(ticket).toHaveProperty("ticket");
+  state.lacks = { read: "revoked" };
+  expect(await ask("resume", ticket)).toMatchObject({ failure: { message: "revoked" } });
 });
 
 test("a change goes on between its turns, and a refused turn says so", async () => {

@@ -21,7 +21,7 @@ interface Jobs {
   /** Returns deflated blocks of whole lines, because they are held beside the tree. */
   export: {
     order: { readonly path: string; readonly target: RecoveryTarget | DeletionSpan };
-    result: Uint8Array[];
+    result: { readonly blocks: Uint8Array[]; readonly warnings: readonly string[] };
   };
   deletions: { order: RecentSearch; result: RecentDeletions };
 }
@@ -54,7 +54,8 @@ const jobs: {
         ? await exportFromArchive(store, ensemble, path, target)
         : await exportDeletion(await openHistory(store, ensemble), path, target);
     const lines = formatSubtree(subtree);
-    return Array.from(blocksOf(lines), (block) => deflateSync(block, { level: 1 }));
+    const blocks = Array.from(blocksOf(lines), (block) => deflateSync(block, { level: 1 }));
+    return { blocks, warnings: subtree.warnings };
   },
   deletions: async (store, order) => {
     return findRecentDeletions(await openHistory(store, order.ensemble), order);

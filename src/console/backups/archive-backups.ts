@@ -19,11 +19,11 @@ import type {
   StoreKeys,
 } from "../../backup/index.ts";
 import type { DeletionSpan, RecoveryTarget } from "../../backup/index.ts";
-import { pathAt, type Subtree } from "../../subtree/index.ts";
+import { pathAt } from "../../subtree/index.ts";
 import { formatHex, isZooKeeperPath } from "../../wire/index.ts";
 import type { DeletionList, ArchiveSummary, RecoveryTargetInput } from "../api/backups.ts";
 import { ConsoleError } from "../console-error.ts";
-import type { Backups } from "./backups.ts";
+import type { Backups, SourceSubtree } from "./backups.ts";
 import { queryLiveIdentity, chooseArchive, chooseHistory } from "./choose-archive.ts";
 import type { ArchiveChoice, LiveIdentity } from "./choose-archive.ts";
 import { listDeletions } from "./list-deletions.ts";
@@ -115,15 +115,15 @@ export class ArchiveBackups implements Backups {
     path: string,
     when: RecoveryTargetInput,
     signal: AbortSignal,
-  ): Promise<Subtree> => {
+  ): Promise<SourceSubtree> => {
     const { store } = this.#options;
     const place = this.#placeOf(path);
     if (isZooKeeperPath(place)) {
       throw new ConsoleError("badInput", `Cannot restore '${path}': it is a reserved path`);
     }
     const request = { ...(await this.#baseRequest()), path: place, target: targetOf(when) };
-    const lines = inflateLines(await runInWorker("export", request, signal));
-    return { ...(await parseSubtree(lines, store.title)), path };
+    const { blocks, warnings } = await runInWorker("export", request, signal);
+    return { ...(await parseSubtree(inflateLines(blocks), store.title)), path, warnings };
   };
 
   readonly findDeletions = async (

@@ -4,6 +4,11 @@ import type { Subtree } from "../../subtree/index.ts";
 import type { DeletionList, ArchiveSummary, RecoveryTargetInput } from "../api/backups.ts";
 import type { Unavailable } from "../api/call.ts";
 
+/** A subtree, and what the user should know before importing it. */
+export interface SourceSubtree extends Subtree {
+  readonly warnings?: readonly string[];
+}
+
 export interface Backups {
   /** Polled every few seconds while the page is open. */
   readonly describe: () => Promise<ArchiveSummary>;
@@ -11,7 +16,7 @@ export interface Backups {
   readonly backUp: ((user: string) => Promise<void>) | Unavailable;
   /** Returns a subtree at a point in time. `path` is relative to the console's chroot. */
   readonly read:
-    | ((path: string, when: RecoveryTargetInput, signal: AbortSignal) => Promise<Subtree>)
+    | ((path: string, when: RecoveryTargetInput, signal: AbortSignal) => Promise<SourceSubtree>)
     | Unavailable;
   /** Returns the largest recent deletions that can be undone. The path is relative, as above. */
   readonly findDeletions:

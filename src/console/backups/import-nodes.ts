@@ -4,11 +4,12 @@
  */
 import { decodeText, formatCount } from "../../base/index.ts";
 import { compareSubtree, importSubtree, targetRootOf } from "../../subtree/index.ts";
-import type { ImportOptions, Subtree } from "../../subtree/index.ts";
+import type { ImportOptions } from "../../subtree/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { Comparison, Counts, ImportRequest, Imported } from "../api/imports.ts";
 import { ConsoleError, toConsoleError } from "../console-error.ts";
 import type { Context } from "../handler.ts";
+import type { SourceSubtree } from "./backups.ts";
 import { requireCapability } from "./capabilities.ts";
 import { describeDifferences, describePlan } from "./describe-plan.ts";
 import { explainBackupError } from "./explain-backup-error.ts";
@@ -29,7 +30,8 @@ export async function compareImport(
   const { zxid, timeMs, isConsistent, hasKinds } = subtree;
   const source = { path: options.root, zxid: formatHex(zxid), timeMs, isConsistent, hasKinds };
   const differences = await describeDifferences(plan, { subtree, root: options.root }, client);
-  const notes = { keptAcls: plan.keptAcls, warnings: plan.warnings, differences };
+  const warnings = [...(subtree.warnings ?? []), ...plan.warnings];
+  const notes = { keptAcls: plan.keptAcls, warnings, differences };
   return { ...source, ...countsOf(plan), ...notes, ...(await describePlan(plan, client)) };
 }
 
@@ -66,7 +68,7 @@ async function prepare(
   request: ImportRequest,
   context: Context,
   report: Report,
-): Promise<{ subtree: Subtree; options: ImportOptions }> {
+): Promise<{ subtree: SourceSubtree; options: ImportOptions }> {
   const { from, path, mode, counters } = request;
   if (mode === "exact" && from.kind === "backup" && from.when.kind === "deletion") {
     const reason = "it has only the deleted znodes, so all others would be lost";
@@ -86,7 +88,7 @@ async function prepare(
 async function readSource(
   { from, path, content = "" }: ImportRequest,
   context: Context,
-): Promise<Subtree> {
+): Promise<SourceSubtree> {
   if (from.kind === "backup") {
     const read = await requireCapability(context, "read");
     return read(path ?? "/", from.when, context.signal);

@@ -16,10 +16,10 @@ import {
   type StoreSpec,
 } from "../../operator/index.ts";
 import type { ClusterEnsemble } from "../../operator/inspect/index.ts";
-import { SubtreeParser, type Subtree } from "../../subtree/index.ts";
+import { SubtreeParser } from "../../subtree/index.ts";
 import { readAnswer } from "../../system/index.ts";
 import type { RecoveryTargetInput } from "../api/backups.ts";
-import type { Backups } from "../backups/backups.ts";
+import type { Backups, SourceSubtree } from "../backups/backups.ts";
 import { listDeletions } from "../backups/list-deletions.ts";
 import { ConsoleError } from "../console-error.ts";
 import { parseBlame } from "./blame-output.ts";
@@ -73,15 +73,18 @@ interface PodCommand<Result> {
   /** Takes a line of the output. */
   push(line: string): void;
   /** Returns null if the command has failed. */
-  end(isSuccess: boolean): Result | null;
+  end(isSuccess: boolean, stderr: string): Result | null;
 }
 
-function exportCommand(args: readonly string[]): PodCommand<Subtree> {
+function exportCommand(args: readonly string[]): PodCommand<SourceSubtree> {
   const parser = new SubtreeParser("the archiver's export");
   return {
     args,
     push: (line) => parser.push(line),
-    end: (isSuccess) => (isSuccess ? parser.end() : null),
+    end: (isSuccess, stderr) => {
+      const warnings = stderr.match(/(?<=^warning: ).*/gmu) ?? [];
+      return isSuccess ? { ...parser.end(), warnings } : null;
+    },
   };
 }
 
@@ -118,15 +121,23 @@ async function runInPod<Result>(
   try {
     signal.throwIfAborted();
     for await (const line of createInterface(stdout)) command.push(line);
-    const outcome = command.end(result.isSuccess);
+    const remarks = await readAnswer(stderr);
+    const outcome = command.end(result.isSuccess, remarks);
     if (outcome !== null) return outcome;
-    // Lines of progress may precede the error.
-    const reason = /^ensemble: (.*)/msu.exec(await readAnswer(stderr))?.[1]?.trim() ?? "";
-    throw new ConsoleError("failed", reason || `The command in ${name} exited prematurely`);
+    throw new ConsoleError("failed", explainFailure(name, remarks));
   } finally {
     signal.removeEventListener("abort", close);
     close();
   }
+}
+
+function explainFailure(pod: string, stderr: string): string {
+  // Lines of progress may precede the error.
+  const reason = /^ensemble: (.*)/msu.exec(stderr)?.[1]?.trim() ?? "";
+  const option = /^unknown option '([^'=]*)/u.exec(reason)?.[1];
+  if (option === undefined) return reason || `The command in ${pod} exited prematurely`;
+  const cause = `The pod ${pod} runs an older release than the console, without ${option}`;
+  return `${cause}. Retry after its upgrade, or restore to a point in time`;
 }
 
 function isRunning({ metadata, status }: KubeObject): boolean {
