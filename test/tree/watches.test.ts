@@ -158,6 +158,18 @@ describe("WatchTable", () => {
     expect(table.watchCount).toBe(0);
   });
 
+  test("sweeps in small steps, but faster than clients come and go", () => {
+    const table = new WatchTable();
+    const counts = Array.from({ length: 6 }, (_, round) => {
+      const watcher = new Recorder();
+      for (let at = 0; at < 5000; at++) table.addData(`/${round}/${at}`, watcher);
+      table.removeWatcher(watcher);
+      table.sweep();
+      return table.watchCount;
+    });
+    expect(counts).toEqual([4000, 0, 4000, 0, 4000, 0]);
+  });
+
   test("counts the same watches as a simple model", () => {
     const watchers = [new Recorder(), new Recorder(), new Recorder()];
     const step = fc.record({

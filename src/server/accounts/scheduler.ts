@@ -26,7 +26,7 @@ const SHARED: Allowance = { sliceMs: 2, windowMs: 8 };
 /** The server counts as shared for this long after it has changed from one account to another. */
 const SHARED_FOR_MS = 1000;
 const FLOWS_PER_SLICE = 4;
-/** A slow account yields for as long as its last request took, up to this. */
+/** A slow account yields for as long as its last request took, or to the first turn after this. */
 const YIELD_MS_MAX = 25;
 const STALL_CHECK_EVERY_MS = 1000;
 

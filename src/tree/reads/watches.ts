@@ -45,8 +45,8 @@ export const WatcherType = {
 /** Modes of the `addWatch` request. */
 export const WatchMode = { persistent: 0, persistentRecursive: 1 } as const;
 
-/** One `sweep` removes so many watches, or a hundredth of all, which keeps up with any load. */
-const SWEPT_WATCHES = 10_000;
+/** One `sweep` removes so many watches, and twice the new ones, which keeps up with any load. */
+const SWEPT_WATCHES = 1000;
 
 /** Returns a copy, which stays as it is while the watchers are told. */
 function distinctWatchers(found: readonly Watches<Watcher>[]): Iterable<Watcher> {
@@ -65,6 +65,8 @@ export class WatchTable {
   /** The lengths that their paths have or had, so that a deep path is not hashed at each level. */
   readonly #recursiveLengths = new Set<number>();
   readonly #gone = new Fifo<Watcher>();
+  /** The watches after the last `sweep`; Infinity if it has finished. */
+  #sweptToCount = Infinity;
 
   get watchCount(): number {
     return this.#all().reduce((sum, table) => sum + table.count, 0);
@@ -170,13 +172,14 @@ export class WatchTable {
   /** Removes some watches of removed watchers. Returns true if more may be left. */
   sweep(): boolean {
     if (this.#gone.length === 0) return false;
-    let left = Math.max(SWEPT_WATCHES, Math.ceil(this.watchCount / 100));
+    let left = SWEPT_WATCHES + 2 * Math.max(0, this.watchCount - this.#sweptToCount);
     for (let watcher = this.#gone.peek(); watcher !== undefined; watcher = this.#gone.peek()) {
       for (const table of this.#all()) left -= table.removeWatcher(watcher, left);
-      if (left === 0) return true;
+      if (left === 0) break;
       this.#gone.shift();
     }
-    return false;
+    this.#sweptToCount = left === 0 ? this.watchCount : Infinity;
+    return left === 0;
   }
 
   /** Counts the watches that deleting `path` would fire, except its parent's one-shot ones. */

@@ -61,12 +61,12 @@ test("the watches of a closed session go while its socket is still open", () => 
 test("the watches of a closed connection go in steps, and fire no more", () => {
   const server = new ScriptedServer();
   const [client, writer] = [server.clientWithSession(), server.clientWithSession()];
-  restore(client, 25_000);
+  restore(client, 2500);
   client.getData(2, NODE, true);
   client.disconnect();
   writer.beforeTurn(() => writer.setData(1, NODE, "x"));
   server.commit();
-  expect(server.processor.watches.watchCount).toBe(15_000);
+  expect(server.processor.watches.watchCount).toBe(1500);
   many(2, () => server.processor.flush());
   expect(server.processor.watches.watchCount).toBe(0);
   expect(client.received).toEqual(["session", "reply 1", "reply 2", "closed"]);
