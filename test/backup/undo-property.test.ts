@@ -9,6 +9,7 @@ import { DeletionFinder } from "../../src/backup/search/deletion-finder.ts";
 import { pathAt, type SubtreeNode } from "../../src/subtree/index.ts";
 import { OpCode, isInSubtree, joinPath, openAcl, parentPath } from "../../src/wire/index.ts";
 import type { SingleTxn } from "../../src/wire/index.ts";
+import { scaled } from "../support/scale.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 import { ArchivedHistory, START_MS } from "./support/archived-history.ts";
 
@@ -194,7 +195,7 @@ test("an undo returns the znodes of its deletion, each as it was when it was del
       expect(await undoOf(history, found.deletions[0]!)).toEqual(undo);
     }
   });
-  await fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: scaled(40) });
 });
 
 test("a search of a time range finds what a read of the whole history finds", async () => {
@@ -211,5 +212,5 @@ test("a search of a time range finds what a read of the whole history finds", as
     const { deletions, count } = await findDeletions(history, "/", query);
     expect({ deletions, count }).toEqual(finder.end());
   });
-  await fc.assert(property, { numRuns: 20 });
+  await fc.assert(property, { numRuns: scaled(20) });
 });
