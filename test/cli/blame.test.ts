@@ -247,6 +247,30 @@ test("a history with a hole does not prove that nothing was deleted", async () =
   expect([whole.exitCode, exitCode]).toEqual([1, 1]);
 });
 
+test("a deletion that was read but is outside the time range is not denied", async () => {
+  const server = new ServerHistory();
+  server.apply(create("/q"), 1n);
+  server.apply(remove("/q"), 1n);
+  const deleted = new Date(server.timeMs).toISOString();
+  server.timeMs += 60_000;
+  server.apply(create("/later"), 1n);
+  const later = new Date(server.timeMs).toISOString();
+  server.roll();
+  const blame = async (...range: string[]) => {
+    const words = ["blame", server.data, "/q", "--data-log-dir", server.log, ...range];
+    const { lines, exitCode } = await runCommands([registerBlame], words);
+    const searched = lines.find((line) => line.startsWith("Searched from "));
+    return [exitCode, searched?.split(", but only for deletions ")[1]];
+  };
+  expect(await blame()).toEqual([0, undefined]);
+  expect(await blame("--since", later)).toEqual([1, `since ${later}.`]);
+  expect(await blame("--until", deleted)).toEqual([0, `until ${deleted}.`]);
+  expect(await blame("--since", deleted, "--until", later)).toEqual([
+    0,
+    `since ${deleted} and until ${later}.`,
+  ]);
+});
+
 test.for([
   [5000, /^Searched from /u],
   [7_200_000, /^This history ends 2 h ago\. Later changes are not in it\.$/u],

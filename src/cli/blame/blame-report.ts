@@ -1,10 +1,10 @@
 /** The result of `ensemble blame`, and its text for people. */
-import type { Cause } from "../../backup/index.ts";
+import type { Cause, TxnFilter } from "../../backup/index.ts";
 import { countOf, formatCount, formatDuration } from "../../base/index.ts";
 import { escapeForTerminal } from "../../system/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { describeRecoveryPoint, type ShownRecoveryPoint } from "../backup/recovery-point-text.ts";
-import { formatFields } from "../shared/history/format-txn.ts";
+import { formatFields, timeText } from "../shared/history/format-txn.ts";
 import type { Paint } from "../shared/output/output.ts";
 
 export interface BlameReport {
@@ -54,7 +54,7 @@ export interface ShownSession {
   readonly ephemerals: readonly string[];
 }
 
-export interface BlameContext {
+export interface BlameContext extends Pick<TxnFilter, "since" | "until"> {
   readonly nowMs: number;
   /** The command that checks the files of the history. */
   readonly verify: string;
@@ -82,7 +82,7 @@ export function formatBlame(report: BlameReport, context: BlameContext, paint: P
     searched === null
       ? "The history has no transaction."
       : `Searched from ${describeRecoveryPoint(searched.from)} ` +
-          `to ${describeRecoveryPoint(searched.to)}.`,
+          `to ${describeRecoveryPoint(searched.to)}${describeRange(context)}.`,
     ...gaps.map((gap) => `${paint("warning", "Warning:")} ${gap}.`),
   );
   const ageMs = searched === null ? 0 : context.nowMs - Date.parse(searched.to.time);
@@ -90,6 +90,15 @@ export function formatBlame(report: BlameReport, context: BlameContext, paint: P
     lines.push(`This history ends ${formatDuration(ageMs)} ago. Later changes are not in it.`);
   }
   return lines;
+}
+
+/** More than the range is read, so a deletion among the searched transactions may be left out. */
+function describeRange({ since, until }: BlameContext): string {
+  const ends = [
+    ...(since === undefined ? [] : [`since ${timeText(since)}`]),
+    ...(until === undefined ? [] : [`until ${timeText(until)}`]),
+  ];
+  return ends.length === 0 ? "" : `, but only for deletions ${ends.join(" and ")}`;
 }
 
 function describeNone({ path, gaps }: BlameReport, { verify }: BlameContext): string[] {

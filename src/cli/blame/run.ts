@@ -40,7 +40,7 @@ export async function runBlame(
     deletions: deletions.map((each) => showDeletion(each, undoOf(each))),
   };
   const verify = await verifyCommand(source, flags);
-  const context = { nowMs: deps.clock.wallMs(), verify, hasLater };
+  const context = { ...flags, nowMs: deps.clock.wallMs(), verify, hasLater };
   output.result(report, (result, paint) => formatBlame(result, context, paint));
   if (count === 0) deps.setExitCode(ExitCode.refused);
 }
