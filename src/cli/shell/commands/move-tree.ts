@@ -65,12 +65,29 @@ export async function moveTree(context: ShellContext, transfer: Transfer): Promi
     await Promise.all(pins.map((pin) => deleteForSure(client, pin)));
     throw explain(error, transfer);
   }
-  // A transaction cannot take back the access with which it has filled read-only znodes.
-  const locks = move.plan.writes().filter((step) => step.type === "setAcl");
-  await Promise.all(
-    locks.map(({ path, node, aversion }) => place.setAcl(path, node.acl, aversion)),
-  );
+  await setFinalAcls(place, move.plan);
   return nodes.length;
+}
+
+/** A transaction cannot take back the access with which it has filled read-only znodes. */
+async function setFinalAcls(place: Target, plan: ImportPlan): Promise<void> {
+  const failures: unknown[] = [];
+  const left: string[] = [];
+  const steps = plan.writes().filter((step) => step.type === "setAcl");
+  await Promise.all(
+    steps.map(({ path, node, aversion }) =>
+      place.setAcl(path, node.acl, aversion).catch((error: unknown) => {
+        failures.push(error);
+        left.push(`'${path}'`);
+      }),
+    ),
+  );
+  const [cause] = failures;
+  if (left.length === 0) return;
+  if (!(cause instanceof ZkError)) throw cause;
+  const entries = "the ACL entries from 'ip:0.0.0.0:' on";
+  const reason = `all znodes were moved, but check and remove ${entries} of ${left.join(", ")}`;
+  throw ZkError.because(cause.code, "finish the move to", { path: place.root, reason, cause });
 }
 
 /** Reads the nodes again. They keep the counters from before the pins, which have raised them. */
