@@ -224,7 +224,7 @@ export class SubtreeParser {
       zxid: read("zxid", ZXID),
       timeMs: read("time", TIME),
       source: String(fields["source"]),
-      isConsistent: fields["consistent"] === true,
+      isConsistent: fields["consistent"] !== false,
       hasKinds: fields["kinds"] === true,
       ephemeralCount: read("ephemeralsLeftOut", COUNTER),
     };

@@ -72,6 +72,7 @@ function registerImport(program: Command, deps: CommandDeps): void {
     .option("--dry-run", "print the changes, and change nothing")
     .addOption(onlyMissing.conflicts(["deleteExtra", "allowOpen"]))
     .option("--delete-extra", "delete znodes that are not in the file")
+    .option("--allow-inconsistent", "accept a file that is not a consistent snapshot")
     .option("--allow-open", "copy open ACLs even to znodes that ensemble.acl.inherit protects")
     .option("--raise-max <count>", "maximum sequence numbers to skip per parent znode", "1000000")
     .option("--no-counters", "do not advance sequence counters")

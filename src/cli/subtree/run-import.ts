@@ -26,6 +26,7 @@ export interface ImportFlags extends ConnectFlags, OutputFlags {
   readonly dryRun?: boolean;
   readonly onlyMissing?: boolean;
   readonly deleteExtra?: boolean;
+  readonly allowInconsistent?: boolean;
   readonly allowOpen?: boolean;
   readonly raiseMax: string;
   readonly counters: boolean;
@@ -40,6 +41,7 @@ export async function runImport(
   const output = new Output(flags, deps);
   const { progress } = output;
   const subtree = await progress.during("Reading the file", readFile(file, deps));
+  if (!subtree.isConsistent) acceptInconsistent(flags, output);
   const { chroot } = parseConnectString(flags.server);
   const options = {
     root: flags.to === undefined ? targetRootOf(subtree, chroot) : readTargetPath(flags.to),
@@ -79,6 +81,16 @@ async function readFile(file: string, { stdin }: CommandDeps): Promise<Subtree> 
   const lines = file === "-" ? readTextLines(stdin, name) : readFileLines(file);
   for await (const line of lines) parser.push(line);
   return parser.end();
+}
+
+/** Whoever imports a file may not have seen the warning of its export. */
+function acceptInconsistent({ allowInconsistent, dryRun }: ImportFlags, output: Output): void {
+  const problem = "the export is not a consistent snapshot, so this state may never have existed";
+  if (allowInconsistent !== true && dryRun !== true) {
+    const advice = ". To import it anyway, add --allow-inconsistent";
+    throw new SubtreeError("conflict", `Cannot import the file: ${problem}`, { advice });
+  }
+  output.remark(`warning: ${problem}`);
 }
 
 function readTargetPath(path: string): string {
