@@ -1,5 +1,6 @@
 /** Puts the operations of an import into transactions of bounded size. */
 import type { TransactionOp } from "../client/index.ts";
+import { joinPath } from "../wire/index.ts";
 import type { ImportStep } from "./plan-steps.ts";
 import { raiseOps } from "./rules/index.ts";
 
@@ -63,7 +64,7 @@ function* unitsOf(step: Exclude<ImportStep, SetAcl>): Generator<TransactionOp[]>
       break;
     }
     case "raise": {
-      const unit = raiseOps(path);
+      const unit = raiseOps(joinPath(path, step.name));
       for (let count = 0; count < step.count; count++) yield unit;
       break;
     }

@@ -8,7 +8,7 @@ import { isSameAcl, joinPath, type Acl } from "../wire/index.ts";
 import { Flag, type PlanRows } from "./plan-rows.ts";
 import type { Growth } from "./rules/index.ts";
 import { Column, type SubtreeNode } from "./subtree-table.ts";
-import { COUNTER_NAME } from "./temporary-names.ts";
+import { counterName } from "./temporary-names.ts";
 
 /** The most znodes whose readers are restricted at a time, for a change of data and ACL. */
 const RESTRICTED_MAX = 250;
@@ -16,8 +16,8 @@ const RESTRICTED_MAX = 250;
 /** One operation. Paths are those of the ensemble. */
 export type ImportStep =
   | { readonly type: "create"; readonly path: string; readonly node: SubtreeNode }
-  /** Skips the next `count` sequence numbers. */
-  | { readonly type: "raise"; readonly path: string; readonly count: number }
+  /** Skips the next `count` sequence numbers, with a temporary child of this name. */
+  | { readonly type: "raise"; readonly path: string; readonly count: number; readonly name: string }
   | {
       readonly type: "setData";
       readonly path: string;
@@ -104,8 +104,16 @@ export class StepOrder {
           yield* this.#create(child);
         }
       }
-      yield { type: "raise", path: rows.path(row), count: rows.counters.get(row) };
+      const name = this.#freeNameBelow(row);
+      yield { type: "raise", path: rows.path(row), count: rows.counters.get(row), name };
     }
+  }
+
+  #freeNameBelow(parent: number): string {
+    const { table } = this.#rows;
+    let takenCount = 0;
+    while (table.find(`${table.subpathAt(parent)}/${counterName(takenCount)}`)) takenCount += 1;
+    return counterName(takenCount);
   }
 
   /** Creates a znode after its missing ancestors, unless that is done. */
@@ -194,7 +202,7 @@ export function* growthOf(steps: Iterable<ImportStep>): Generator<Growth> {
     if (step.type === "setData") yield { path, znodes: 0, bytes: bytes - oldBytes };
     if (step.type === "delete") yield { path, znodes: -1, bytes: -oldBytes };
     if (step.type !== "raise") continue;
-    for (const znodes of [1, -1]) yield { path: joinPath(path, COUNTER_NAME), znodes, bytes };
+    for (const znodes of [1, -1]) yield { path: joinPath(path, step.name), znodes, bytes };
   }
 }
 

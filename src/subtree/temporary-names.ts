@@ -2,10 +2,17 @@
 import { randomUUID } from "node:crypto";
 import { baseName } from "../wire/index.ts";
 
-/** Exists only within a transaction, to raise its parent's counter. */
-export const COUNTER_NAME = ".n";
+const TEMPORARY_NAME = /^\.(?:n\d*|mv-[0-9a-f]{8})$/u;
 
-const PIN_NAME = /^\.mv-[0-9a-f]{8}$/u;
+/**
+ * Returns the name of a child that exists only within a transaction, to raise its parent's counter.
+ * It is short, because a tenant's quota counts it.
+ *
+ * @param takenCount how many of the earlier names belong to real children.
+ */
+export function counterName(takenCount = 0): string {
+  return takenCount === 0 ? ".n" : `.n${takenCount}`;
+}
 
 /** Returns a name for the ephemeral children that keep the leaves of a move from being deleted. */
 export function newPinName(): string {
@@ -14,6 +21,5 @@ export function newPinName(): string {
 
 /** Whether a path has one of these names, so that its deletion loses no user's data. */
 export function isTemporaryPath(path: string): boolean {
-  const name = baseName(path);
-  return name === COUNTER_NAME || PIN_NAME.test(name);
+  return TEMPORARY_NAME.test(baseName(path));
 }

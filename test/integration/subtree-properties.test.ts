@@ -224,8 +224,8 @@ async function check(trial: Trial, source: Server, target: Server): Promise<stri
   else if (first.error !== "Error: killed") {
     expect(first.error).toMatch(/quota/u);
     expect(trial.mustFit, first.error).toBe(false);
-    // A mirror has no end to check, and a chroot hides ZooKeeper's quotas.
-    const isChecked = tool !== "mirror" && !(drawn.place === "hardQuota" && drawn.hasChroot);
+    // A chroot hides ZooKeeper's quotas, but a mirror has none.
+    const isChecked = tool === "mirror" || !(drawn.place === "hardQuota" && drawn.hasChroot);
     if (isChecked && trial.isOverQuota) expect(await target.nodes(base)).toEqual(before);
   }
   if (!trial.mustFit) return first.error === undefined ? "copied" : "refused";

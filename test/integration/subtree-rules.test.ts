@@ -1,14 +1,14 @@
 /** The rules for writing a subtree, each in the case that needs it, and what a mirror costs. */
 import { describe, expect, test } from "vitest";
 import { registerSubtree } from "../../src/cli/index.ts";
-import { digestAcl, type EnsembleClient } from "../../src/client/index.ts";
+import { ZkError, digestAcl, type EnsembleClient } from "../../src/client/index.ts";
 import { counterOf } from "../../src/tree/index.ts";
 import { Perms, openAcl } from "../../src/wire/index.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { Server, TOOLS, runInShell, type Intercept, type Write } from "./support/copy-tools.ts";
-import { Site, mirrorOnce, soon, startMirror } from "./support/mirror-site.ts";
+import { Site, identity, mirrorOnce, soon, startMirror } from "./support/mirror-site.ts";
 
 const mine = [digestAcl("me", "secret")];
 const readOnly = [{ ...openAcl[0]!, perms: Perms.read | Perms.admin }];
@@ -176,11 +176,61 @@ describe("quotas", () => {
       expect(await target.admin.countDescendants("/shop")).toBe(0);
       // The counter must now rise, although the result fills the quota.
       await source.admin.delete("/shop/app/n0");
-      if (tool === "mirror") await source.admin.delete("/shop/app/n1");
       await TOOLS[tool](job);
       expect(await counterAt(target.admin, "/shop/app")).toBe(701);
     },
   );
+
+  test.each(["tenant", "hard"])("a later --once checks a %s quota first", async (kind) => {
+    const source = await Server.start();
+    const isTenant = kind === "tenant";
+    const target = await (isTenant
+      ? startTenant("shop.znodes=5")
+      : Server.start(["enforceQuota=true"]));
+    if (!isTenant) await target.admin.create("/shop");
+    if (!isTenant) await target.setQuota("/shop", "countHardLimit=5");
+    const job = { source, target, root: "/shop/app", user: "shop" };
+    await fill(source.admin, "/shop/app", 2, "old");
+    await TOOLS.mirror(job);
+    const before = await target.nodes("/shop");
+    await source.admin.delete("/shop/app/old0");
+    await fill(source.admin, "/shop/app", 3);
+    await expect(TOOLS.mirror(job)).rejects.toThrow("it needs 6 znodes");
+    expect(await target.nodes("/shop")).toEqual(before);
+    await source.admin.delete("/shop/app/old1");
+    await TOOLS.mirror(job);
+    expect((await target.admin.getChildren("/shop/app")).children.sort()).toEqual([
+      "n0",
+      "n1",
+      "n2",
+    ]);
+  });
+
+  test("a running mirror refuses a first copy that is too large, and later copies what fits", async () => {
+    const [east, server] = [await Site.start(), await Server.start(["enforceQuota=true"])];
+    const west = await Site.at(server.address);
+    await west.client.create("/app");
+    await server.setQuota("/app", "countHardLimit=3");
+    await fill(east.client, "/app", 3);
+    await expect(startMirror(east, west).ended).rejects.toThrow("it needs 4 znodes");
+    expect(await west.nodes()).toEqual({});
+    await east.client.delete("/app/n2");
+    await mirrorOnce(east, west);
+    await east.client.transaction().create("/app/more").setData("/app/n0", "newer").commit();
+    const mirror = startMirror(east, west);
+    await mirror.reaches("following");
+    // The first is the parent's counter.
+    expect(mirror.problems()).toEqual(["refused /app", "refused /app/more"]);
+    expect(await west.nodes()).toEqual({ "/app/n0": "newer", "/app/n1": "value" });
+  });
+
+  test("an import says when only a counter lacks room", async () => {
+    const [source, target] = [await Server.start(), await startTenant("shop.znodes=2")];
+    await fill(source.admin, "/shop/app", 1);
+    await source.admin.delete("/shop/app/n0");
+    const job = { source, target, root: "/shop/app", user: "shop" };
+    await expect(TOOLS.import(job)).rejects.toThrow(/The result fits.*--no-counters/u);
+  });
 
   test("mv needs no room for a second copy", async () => {
     const server = await startTenant("shop.znodes=6");
@@ -198,6 +248,49 @@ describe("read-only parents", () => {
     await server.admin.setAcl("/a", acl);
     await runInShell(() => server.connect(null), ["mv", "/a", "/z"]);
     expect(await server.nodes("/z")).toMatchObject([{ acl }, {}, {}]);
+  });
+
+  test("mv names one whose ACL it could not restore", async () => {
+    const server = await Server.start();
+    await fill(server.admin, "/a", 1);
+    await server.admin.setAcl("/a", [{ ...openAcl[0]!, perms: Perms.all & ~Perms.create }]);
+    const intercept: Intercept = ([write], send) =>
+      write?.type === "setAcl" ? Promise.reject(ZkError.withCode("connectionLoss", "set")) : send();
+    const connect = () => Object.assign(server.connect(null), { intercept });
+    await expect(runInShell(connect, ["mv", "/a", "/z"])).rejects.toThrow(/were moved.* of '\/z'/u);
+  });
+
+  test("a mirror's copy does not keep the interim ACL that it inherits", async () => {
+    const source = await Server.start(["ensemble.maxChangeReaders=0"]);
+    const target = await Server.start(["ensemble.acl.inherit=/app"]);
+    const [east, west] = [await Site.at(source.address), await Site.at(target.address)];
+    await east.client.create("/app");
+    // The child is planned while its parent is open, and created once that has its interim ACL.
+    const [planned, restricted] = [Promise.withResolvers<null>(), Promise.withResolvers<null>()];
+    const intercept: Intercept = async ([write], send) => {
+      if (write?.type === "setAcl") {
+        await planned.promise;
+        return send().finally(() => restricted.resolve(null));
+      }
+      if (write?.path === "/app/child") {
+        planned.resolve(null);
+        await restricted.promise;
+      }
+      return send();
+    };
+    const connect = async () => {
+      const client = target.connect("me");
+      await client.whenConnected();
+      return Object.assign(client, { intercept });
+    };
+    const ends = { source: east.end("/app", identity), target: { root: "/app", connect } };
+    const mirror = startMirror(east, west, ends);
+    await mirror.reaches("following");
+    const acl = [{ ...mine[0]!, perms: Perms.read | Perms.admin }];
+    await source.admin.setAcl("/app", acl);
+    await source.admin.transaction().setData("/app", "new").create("/app/child").commit();
+    await mirror.caughtUp();
+    expect([await west.acl("/app"), await west.acl("/app/child")]).toEqual([acl, acl]);
   });
 
   test("a restore deletes one with its children", async () => {
@@ -232,6 +325,32 @@ describe("read-only parents", () => {
     }
     expect(await counterAt(west.client, "/app/frozen")).toBe(3);
     expect(mirror.events.filter(({ event }) => event === "problem")).toEqual([]);
+  });
+});
+
+describe("a real child named .n", () => {
+  test.each(["import", "cp", "mirror"] as const)("lets %s raise the counter", async (tool) => {
+    const [source, target] = [await Server.start(), await Server.start()];
+    // A znode whose own counter rises is created early.
+    for (const name of [".n", ".n1"]) await fill(source.admin, `/app/${name}`, 1);
+    await source.admin.create("/app/.n2");
+    await source.admin.delete("/app/.n2");
+    await source.admin.delete("/app/.n/n0");
+    const job = { source, target, root: "/app", user: null };
+    await TOOLS[tool](job);
+    await source.admin.create("/app/lock", "", { mode: "ephemeral" });
+    if (tool === "cp") await source.admin.delete("/app/lock");
+    if (tool === "cp") await target.admin.deleteSubtree("/app");
+    await TOOLS[tool](job);
+    expect(await target.nodes("/app")).toEqual(await source.nodes("/app"));
+  });
+
+  test("is watched by a mirror like any other copy", async () => {
+    const [east, west] = [await Site.start({ "/app/.n": "real" }), await Site.start()];
+    const mirror = startMirror(east, west);
+    await mirror.reaches("following");
+    await west.client.delete("/app/.n");
+    await soon(() => west.nodes()).toEqual({ "/app/.n": "real" });
   });
 });
 

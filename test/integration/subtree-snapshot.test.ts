@@ -5,8 +5,10 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { seededRandom } from "../../src/base/index.ts";
 import { registerSubtree } from "../../src/cli/index.ts";
 import { EnsembleClient, digestAcl, type TransactionOp } from "../../src/client/index.ts";
+import { withStoredOwner } from "../../src/client/index.ts";
 import { readSubtree, type SubtreeNode } from "../../src/subtree/index.ts";
-import { openAcl, parentPath, type Acl } from "../../src/wire/index.ts";
+import { PathFilter } from "../../src/subtree/mirror/index.ts";
+import { CONTAINER_OWNER, openAcl, parentPath, type Acl } from "../../src/wire/index.ts";
 import { ShellRun } from "../cli/shell/support/run-shell.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -15,6 +17,7 @@ import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { ACCOUNTS_SUM, READS, beforeEachRead } from "./support/busy-accounts.ts";
 import { createBusyAccounts, sumOfAccounts } from "./support/busy-accounts.ts";
+import { Site, mirrorOnce } from "./support/mirror-site.ts";
 
 const TTL_MS = 3_600_000;
 const TENANTS = "shop.path=/shop\nshop.password=secret\nbank.path=/bank\nbank.password=other\n";
@@ -48,7 +51,7 @@ async function exported(...words: string[]) {
   const { error, remarks } = await runCommands([registerSubtree], ["export", ...words, "-o", file]);
   const lines = error === undefined ? readFileSync(file, "utf8").trim().split("\n") : [];
   const [header, ...nodes] = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
-  return { error, remarks, header, nodes };
+  return { error, remarks, header, nodes, file };
 }
 
 /** Random transactions on a few paths, and the subtree after each. */
@@ -206,9 +209,19 @@ test("without a feed, a busy subtree fails unless the user accepts that", async 
   expect(refused).toMatchObject({ exitCode: 5, told: expect.stringMatching(message) });
   expect(await writer.exists("/copy")).toBeNull();
 
-  const { header, remarks } = await exported("/busy", ...access, "--allow-inconsistent");
+  const { header, remarks, file } = await exported("/busy", ...access, "--allow-inconsistent");
   expect(header).toMatchObject({ consistent: false, kinds: true });
   expect(remarks.join()).toContain("not a consistent snapshot");
+  const imported = (...words: string[]) =>
+    runCommands([registerSubtree], ["import", file, ...access, "--to", "/imported", ...words]);
+  expect((await imported()).error).toMatchObject({
+    exitCode: 3,
+    message: expect.stringContaining("--allow-inconsistent"),
+  });
+  expect((await imported("--dry-run")).remarks.join()).toContain("not a consistent snapshot");
+  expect(await writer.exists("/imported")).toBeNull();
+  expect((await imported("--allow-inconsistent")).remarks.join()).toContain("not a consistent");
+  expect(await writer.exists("/imported/box/short")).not.toBeNull();
   const accepted = await shell("cp", "-r", "--allow-inconsistent", "/busy", "/copy");
   expect(accepted).toMatchObject({
     exitCode: 0,
@@ -228,6 +241,56 @@ test("without a feed, the values of ephemeral znodes may keep changing", async (
   beforeEachRead(() => writer.setData("/members/one", "alive"));
   const found = await readSubtree(reader, "/members", { onProgress });
   expect(found).toMatchObject({ isConsistent: true, ephemeralCount: 1 });
+});
+
+test("without a feed, a one-time mirror of a busy subtree fails unless that is accepted", async () => {
+  const [east, west] = [await Site.at(feedless.connectString()), await Site.start()];
+  await createBusyAccounts(east.client, "/accounts");
+  await expect(mirrorOnce(east, west, { source: east.end("/accounts") })).rejects.toMatchObject({
+    code: "conflict",
+    message: expect.stringMatching(/keeps changing.*--allow-inconsistent/u),
+  });
+  await mirrorOnce(east, west, { source: east.end("/accounts"), allowsInconsistent: true });
+});
+
+test("without a feed, a one-time mirror sees a late ACL, and ignores what it does not copy", async () => {
+  const [east, west] = [await Site.at(feedless.connectString()), await Site.start()];
+  await east.create({ "/app/deep/leaf": "1", "/app/excluded": "", "/elsewhere": "" });
+  await east.client.create("/app/member", "", { mode: "ephemeral" });
+  const acl = [...openAcl, { perms: 1, id: { scheme: "ip", id: "127.0.0.1" } }];
+  let isChanged = false;
+  beforeEachRead(async () => {
+    const paths = ["/app/member", "/app/excluded", "/elsewhere"];
+    await east.client.multi(paths.map((path) => ({ type: "setData", path, data: "new" })));
+    if (isChanged || (await west.client.exists("/app")) === null) return;
+    isChanged = true;
+    await east.client.setAcl("/app/deep", acl);
+  });
+  await mirrorOnce(east, west, { filter: new PathFilter([], ["/excluded"]) });
+  expect(await west.acl("/app/deep")).toEqual(acl);
+});
+
+test("only a client that may read a znode learns its type", async () => {
+  const address = ensemble.connectString();
+  const [owner, other] = [await open(address, "a:b"), await open(address)];
+  const acl = [digestAcl("a", "b")];
+  await owner.create("/typed");
+  const after = owner.lastZxidSeen;
+  await owner.create("/typed/closed", "", { mode: "container", acl });
+  await owner.create("/typed/open", "", { mode: "container" });
+  await expect(other.getAcl("/typed/closed", withStoredOwner)).rejects.toMatchObject({
+    code: "noAuth",
+  });
+  const plain = await owner.getAcl("/typed/closed");
+  expect(await owner.getAcl("/typed/closed", withStoredOwner)).toEqual({
+    acl,
+    stat: { ...plain.stat, ephemeralOwner: CONTAINER_OWNER },
+  });
+  for await (const { changes } of other.changes("/typed", { after, ...withStoredOwner })) {
+    if (changes.length === 0) continue;
+    expect(changes).toMatchObject([{ path: "/typed/open", storedOwner: CONTAINER_OWNER }]);
+    break;
+  }
 });
 
 test("a read that loses its server replays from another one", async () => {

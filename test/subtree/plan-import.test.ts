@@ -132,7 +132,7 @@ test("transactions have all operations in order, and are bounded", () => {
           const data = Buffer.alloc(size);
           return { type: "create", path: `/${index}`, node: node("", { data }) } as const;
         }),
-        { type: "raise", path: "/q", count } as const,
+        { type: "raise", path: "/q", count, name: ".n" } as const,
       ];
       const batches = [...batchSteps(steps)];
       const ops = batches.flatMap((batch) => (batch.type === "multi" ? batch.ops : []));

@@ -40,6 +40,7 @@ function registerStart(mirror: Command, deps: MirrorDeps): void {
     .description("copy a subtree and replicate its changes; resumes an earlier run")
     .argument("<source>", "host:port,host:port/path of the subtree")
     .option("--once", "exit when the target has caught up")
+    .option("--allow-inconsistent", "with --once: accept znodes from different times")
     .option("--include <pattern>", "copy only this path below the root; repeatable", collect)
     .option("--exclude <pattern>", "exclude this path below the root; repeatable", collect)
     .addOption(

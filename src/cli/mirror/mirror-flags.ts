@@ -21,6 +21,7 @@ export interface ClientFlags extends TargetFlags {
 
 export interface StartFlags extends ClientFlags {
   readonly once?: boolean;
+  readonly allowInconsistent?: boolean;
   readonly include?: readonly string[];
   readonly exclude?: readonly string[];
   readonly onConflict: ConflictPolicy;

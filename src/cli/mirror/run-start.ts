@@ -81,6 +81,7 @@ function readOptions(
     raiseMax: readCount("--raise-max", flags.raiseMax),
     rescanMs: readMs("--rescan", flags.rescan),
     isOnce: flags.once === true,
+    allowsInconsistent: flags.allowInconsistent === true,
     acceptsSource: flags.acceptSource === true,
   };
 }

@@ -1,50 +1,85 @@
 /**
- * Refuses a one-time copy into an empty target before its first write, if it would exceed the
- * tenant's quota. Other runs copy what fits and report the rest, because the source goes on
- * changing, or conflicts decide what is written.
+ * Refuses a one-time copy, or a mirror's first, if its result would exceed a quota. A mirror that
+ * has caught up before copies what fits and reports the rest, so that one large znode does not stop
+ * the replication of all others.
  */
 import { walkSubtree } from "../../client/walk-subtree.ts";
-import { childrenOf, orNull } from "../../recipes/index.ts";
-import { checkTenantQuota, type Growth } from "../rules/index.ts";
+import { counterOf } from "../../tree/index.ts";
+import { checkResult, type Growth } from "../rules/index.ts";
 import { SubtreeError } from "../subtree-error.ts";
 import { pathAt } from "../subtree-format.ts";
 import type { CopierParts } from "./copier.ts";
 import { MirrorError } from "./mirror-error.ts";
 import type { Side } from "./mirror-options.ts";
 import { statOf } from "./origin.ts";
+import { isProven } from "./plan-step.ts";
 
-/** @throws MirrorError `conflict` */
-export async function checkRoom(source: Side, parts: CopierParts): Promise<void> {
-  const { target, options } = parts;
-  const limits = target.tenants.reportAt(target.root)?.limits;
-  if (!options.isOnce || (limits?.znodes ?? limits?.bytes ?? null) === null) return;
-  const root = await statOf(target.client, target.root);
-  if (root !== null && root.numChildren > 0) return;
+/** A relative path, and whether the target may have it. */
+interface Place {
+  readonly subpath: string;
+  readonly mayExist: boolean;
+}
+
+/**
+ * Returns a leaf to copy after the counters have risen, if they need its room.
+ *
+ * @throws MirrorError `conflict`
+ */
+export async function checkRoom(source: Side, parts: CopierParts): Promise<string | null> {
+  const { target, options, status } = parts;
+  if (!options.isOnce && status.progress().caughtUpMs !== null) return null;
+  const estimate = new Estimate(source, parts);
   try {
-    await checkTenantQuota(target, measure(source, parts, { hasRoot: root !== null }));
+    return (await checkResult(target, estimate.growth())) ? estimate.largestLeaf : null;
   } catch (cause) {
     if (!(cause instanceof SubtreeError)) throw cause;
     throw new MirrorError("conflict", cause.message, { cause });
   }
 }
 
-async function* measure(
-  { client, root }: Side,
-  { target, reader }: CopierParts,
-  { hasRoot }: { readonly hasRoot: boolean },
-): AsyncGenerator<Growth[]> {
-  const found: Growth[] = [];
-  const visit = async (subpath: string): Promise<string[]> => {
-    const path = pathAt(root, subpath);
-    const stat = reader.covers(subpath) ? await statOf(client, path) : null;
-    if (stat?.ephemeralOwner !== 0n) return [];
-    if (subpath !== "" || !hasRoot) {
-      found.push({ path: pathAt(target.root, subpath), znodes: 1, bytes: stat.dataLength });
+/** Compares the stats of both sides. In doubt it counts too little, which refuses no copy. */
+class Estimate {
+  /** Of the new leaves that have no counter to raise. */
+  largestLeaf: string | null = null;
+  #largestBytes = 0;
+  readonly #found: Growth[] = [];
+  readonly #source: Side;
+  readonly #parts: CopierParts;
+
+  constructor(source: Side, parts: CopierParts) {
+    this.#source = source;
+    this.#parts = parts;
+  }
+
+  async *growth(): AsyncGenerator<Growth[]> {
+    const root: Place = { subpath: "", mayExist: true };
+    const walk = walkSubtree([root], (place) => this.#visit(place), { order: "depthFirst" });
+    while ((await walk.next()).done !== true) {
+      this.#parts.ending.signal.throwIfAborted();
+      yield this.#found.splice(0);
     }
-    if (stat.numChildren === 0) return [];
-    const names = await orNull(childrenOf(client, path, {}), "noAuth");
-    return names?.map((name) => `${subpath}/${name}`) ?? [];
-  };
-  const walk = walkSubtree([""], visit, { order: "depthFirst" });
-  while ((await walk.next()).done !== true) yield found.splice(0);
+  }
+
+  async #visit({ subpath, mayExist }: Place): Promise<Place[]> {
+    const { target, reader, options } = this.#parts;
+    if (!reader.covers(subpath)) return [];
+    const [stat, found] = await Promise.all([
+      statOf(this.#source.client, pathAt(this.#source.root, subpath)),
+      mayExist ? reader.readCopy(subpath, { withData: false }) : { copy: null, receipt: null },
+    ]);
+    if (typeof found === "string") return [];
+    const original = stat?.ephemeralOwner === 0n ? { stat } : null;
+    const { copy } = found;
+    if (copy === null || options.onConflict === "overwrite" || isProven(found)) {
+      const znodes = Number(original !== null) - Number(copy !== null);
+      const bytes = (original?.stat.dataLength ?? 0) - (copy?.stat.dataLength ?? 0);
+      this.#found.push({ path: pathAt(target.root, subpath), znodes, bytes });
+    }
+    if (original !== null && copy === null && subpath !== "" && counterOf(original.stat) === 0) {
+      const bytes = subpath.length + original.stat.dataLength;
+      if (bytes > this.#largestBytes) [this.largestLeaf, this.#largestBytes] = [subpath, bytes];
+    }
+    const names = await reader.childNames(subpath, { original, copy });
+    return names.map((name) => ({ subpath: `${subpath}/${name}`, mayExist: copy !== null }));
+  }
 }

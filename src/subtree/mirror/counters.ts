@@ -5,10 +5,13 @@
 import { ZkError, hasCode } from "../../client/index.ts";
 import { counterOf } from "../../tree/index.ts";
 import { batchSteps } from "../plan-batches.ts";
+import type { ImportStep } from "../plan-steps.ts";
+import { hasNode } from "../read-subtree.ts";
 import { RAISE_MAX, planRaise, type Target } from "../rules/index.ts";
 import { SubtreeError } from "../subtree-error.ts";
 import { pathAt } from "../subtree-format.ts";
 import { inBatches, parentSubpath } from "../subtree-table.ts";
+import { counterName } from "../temporary-names.ts";
 import type { MirrorOptions, Side } from "./mirror-options.ts";
 import { counterKey, type MirrorStatus } from "./mirror-status.ts";
 import { statOf } from "./origin.ts";
@@ -29,6 +32,8 @@ export class Counters {
   readonly #suspects = new Set<string>();
   /** They wait for `retry`, so that a busy parent causes no stream of refused writes. */
   readonly #refused = new Set<string>();
+  /** The temporary children of the raises in flight, by relative path. */
+  readonly #temporary = new Set<string>();
 
   constructor(parts: CounterParts, source: Side) {
     this.#parts = parts;
@@ -45,6 +50,11 @@ export class Counters {
 
   suspectParentOf(subpath: string): void {
     if (subpath !== "") this.suspect(parentSubpath(subpath));
+  }
+
+  /** Whether the target's events at a relative path come from a raise. */
+  isTemporary(subpath: string): boolean {
+    return this.#temporary.has(subpath);
   }
 
   retry(): void {
@@ -90,33 +100,49 @@ export class Counters {
   /** Returns the first failure that concerns only one of the paths. */
   async #tryRaise(subpaths: readonly string[]): Promise<Error | null> {
     const { writer, status, target } = this.#parts;
+    const children: string[] = [];
+    const plan = async (subpath: string): Promise<ImportStep[]> => {
+      const count = await this.#gapAt(subpath);
+      if (count === 0) return [];
+      const name = await this.#freeNameBelow(subpath);
+      children.push(`${subpath}/${name}`);
+      return [{ type: "raise", path: pathAt(target.root, subpath), count, name }];
+    };
     try {
-      const steps = await Promise.all(
-        subpaths.map(async (subpath) => {
-          const count = await this.#gapAt(subpath);
-          return { type: "raise", path: pathAt(target.root, subpath), count } as const;
-        }),
-      );
-      for (const batch of batchSteps(steps)) {
+      const steps = await Promise.all(subpaths.map(plan));
+      for (const child of children) this.#temporary.add(child);
+      for (const batch of batchSteps(steps.flat())) {
         if (batch.type === "multi") await writer.commit(...batch.ops);
       }
     } catch (error) {
       if (error instanceof SubtreeError || isStepFailure(error)) return error;
       throw error;
+    } finally {
+      for (const child of children) this.#temporary.delete(child);
     }
     for (const subpath of subpaths) status.solved(counterKey(subpath));
     return null;
   }
 
+  async #freeNameBelow(subpath: string): Promise<string> {
+    const { client, root } = this.#parts.target;
+    for (let takenCount = 0; ; takenCount++) {
+      const name = counterName(takenCount);
+      if (!(await hasNode(client, pathAt(root, `${subpath}/${name}`)))) return name;
+    }
+  }
+
   async #gapAt(subpath: string): Promise<number> {
-    const { target, options } = this.#parts;
+    const { target, options, reader } = this.#parts;
     const read = ({ client, root }: Side) => statOf(client, pathAt(root, subpath));
     // In the other order, a child that is copied in between would hide a gap.
     const copy = await read(target);
     const original = await read(this.#source);
     if (copy?.ephemeralOwner !== 0n || original === null) return 0;
     const { raiseMax = RAISE_MAX } = options;
-    const counters = { wanted: counterOf(original), reached: counterOf(copy), raiseMax };
+    const awaitsChild = reader.postponed !== null && parentSubpath(reader.postponed) === subpath;
+    const reached = counterOf(copy) + Number(awaitsChild);
+    const counters = { wanted: counterOf(original), reached, raiseMax };
     const count = planRaise(counters, () => "");
     return count === "exhausted" ? 0 : count;
   }

@@ -10,7 +10,7 @@ export type MirrorErrorCode =
   | "state"
   /** A one-time copy could not begin or was cut short. */
   | "unfinished"
-  /** Some nodes are not copied. */
+  /** Some nodes are not copied, or not from one point in time. */
   | "conflict";
 
 /** A failure that only the user can solve. */

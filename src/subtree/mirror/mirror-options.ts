@@ -45,6 +45,8 @@ export interface MirrorOptions {
   readonly rescanMs: number;
   /** Whether to end when the target has caught up. */
   readonly isOnce: boolean;
+  /** Whether a one-time copy may have znodes from different times. @default false */
+  readonly allowsInconsistent?: boolean;
   /** Whether to accept, at startup, a different source from the one previously mirrored. */
   readonly acceptsSource: boolean;
 }

@@ -9,7 +9,6 @@ import { Lock, pauseBeforeRetry, unlessAborted, type Hold } from "../../recipes/
 import { parentPath } from "../../wire/index.ts";
 import { Target } from "../rules/index.ts";
 import { subpathIn } from "../subtree-format.ts";
-import { isTemporaryPath } from "../temporary-names.ts";
 import { checkRoom } from "./check-room.ts";
 import { Copier, type CopierParts } from "./copier.ts";
 import { Counters } from "./counters.ts";
@@ -19,6 +18,7 @@ import type { MirrorStatus } from "./mirror-status.ts";
 import { checkOrigin, readOrigin } from "./origin.ts";
 import { PairReader } from "./pair-reader.ts";
 import { ensurePath, prepareTarget } from "./prepare-target.ts";
+import { QuietCheck } from "./quiet-check.ts";
 import { Replay } from "./replay.ts";
 import { refuseReverseMirror } from "./reverse-mirror.ts";
 import { Scan } from "./scan.ts";
@@ -94,16 +94,18 @@ export class MirrorRun {
       this.#openChanges("source"),
       options.isOnce ? null : this.#openChanges("target"),
     ]);
+    const quiet = new QuietCheck(source, parts, copier);
     const [progress] = await Promise.all([
       state.read("progress"),
       ensurePath(target.client, parentPath(target.root), reader),
       this.#watch("source", (subpath, type) => {
         if (changes !== null) return;
+        quiet.note(subpath, type);
         copier.add(subpath);
         if (type === "nodeCreated") counters.suspectParentOf(subpath);
       }),
       this.#watch("target", (subpath) => {
-        if (!writer.takeEcho(subpath) && !isTemporaryPath(subpath)) copier.add(subpath);
+        if (!writer.takeEcho(subpath) && !counters.isTemporary(subpath)) copier.add(subpath);
       }),
     ]);
     await this.#recordSource(state, writer);
@@ -113,7 +115,7 @@ export class MirrorRun {
     const fail = (error: unknown): void => this.#fail(error);
     if (changes !== null) replay?.follow(changes).catch(fail);
     if (targetChanges !== null) this.#followTargetAcls(targetChanges, copier).catch(fail);
-    await this.#replicate(parts, copier, replay, state);
+    await this.#replicate(parts, copier, { replay, quiet }, state);
   }
 
   /** A changed ACL triggers no watch. */
@@ -158,7 +160,7 @@ export class MirrorRun {
   async #replicate(
     parts: CopierParts,
     copier: Copier,
-    replay: Replay | null,
+    { replay, quiet }: { readonly replay: Replay | null; readonly quiet: QuietCheck },
     state: StoredState,
   ): Promise<void> {
     const { status, writer } = parts;
@@ -176,16 +178,20 @@ export class MirrorRun {
         await copier.finish();
       });
     void this.#repeat(PUBLISH_MS, publish);
-    await checkRoom(this.#sides.source, parts);
-    await new Scan(parts, copier, "first").run();
-    copier.begin();
+    await this.#copyAll(parts, copier);
     await catchUp();
     if (replay !== null) copier.awaitReplay = awaitReplay;
     replay?.beginAfter(client.lastZxidSeen);
-    if (this.#options.isOnce && replay !== null) await this.#endExactly(parts, copier, replay);
+    const { isOnce, allowsInconsistent = false } = this.#options;
+    const isAccepted =
+      !isOnce ||
+      (replay === null
+        ? allowsInconsistent || (await quiet.run(catchUp))
+        : (await this.#endExactly(parts, copier, replay)) || allowsInconsistent);
     await publish();
     this.#ending.signal.throwIfAborted();
-    if (this.#options.isOnce) return;
+    if (!isAccepted) throw this.#inconsistent();
+    if (isOnce) return;
     status.enter("following");
     void this.#repeat(MEASURE_MS, catchUp);
     await this.#repeat(this.#options.rescanMs, async () => {
@@ -195,22 +201,35 @@ export class MirrorRun {
     throw this.#ending.signal.reason as unknown;
   }
 
+  async #copyAll(parts: CopierParts, copier: Copier): Promise<void> {
+    const { reader } = parts;
+    const lastLeaf = (reader.postponed = await checkRoom(this.#sides.source, parts));
+    await new Scan(parts, copier, "first").run();
+    copier.begin();
+    if (lastLeaf === null) return;
+    await copier.settled();
+    await copier.finish();
+    reader.postponed = null;
+    copier.add(lastLeaf);
+  }
+
   /**
    * Leaves the target in a state that the source has had. That holds between two replayed
    * transactions, once the copier has nothing to do and the replay has passed all that it has read.
+   * Returns false if ACLs or read-only znodes keep the copier busy.
    */
-  async #endExactly(parts: CopierParts, copier: Copier, replay: Replay): Promise<void> {
+  async #endExactly(parts: CopierParts, copier: Copier, replay: Replay): Promise<boolean> {
     for (let round = 0; round < ENDING_ROUNDS_MAX; round++) {
       const { requestCount } = copier;
       await copier.settled();
       await copier.finish();
       await replay.reach(this.#sides.source.client.lastZxidSeen);
-      if (parts.status.problemPaths().length > 0) return;
+      if (parts.status.problemPaths().length > 0) return true;
       if (!(await replay.endIf(() => copier.requestCount === requestCount))) continue;
       await parts.counters.raise(() => Promise.resolve());
-      return;
+      return true;
     }
-    throw this.#unfinished("ACLs or read-only znodes keep changing, so the copy is not consistent");
+    return false;
   }
 
   /** Tries the problems again, and scans for the changes that neither side's feed covers. */
@@ -307,6 +326,13 @@ export class MirrorRun {
   #unfinished(reason: string): MirrorError {
     const { root } = this.#sides.target;
     return new MirrorError("unfinished", `Cannot run the mirror into '${root}' once: ${reason}`);
+  }
+
+  #inconsistent(): MirrorError {
+    const { source, target } = this.#sides;
+    const problem = `The copy at '${target.root}' is not consistent: '${source.root}' keeps changing`;
+    const advice = "Pause its writers, or accept znodes from different times: --allow-inconsistent";
+    return new MirrorError("conflict", `${problem}. ${advice}`);
   }
 
   #interrupt(reason: string): void {

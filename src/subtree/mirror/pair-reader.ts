@@ -41,6 +41,8 @@ export class PairReader {
   readonly #largeVisits: Promise<void>[] = [];
   /** Whether the user has asked for the ACLs to be applied even where they open protected nodes. */
   readonly allowsOpen: boolean;
+  /** A leaf that is not covered yet, because the counters need its room in a quota. */
+  postponed: string | null = null;
 
   constructor(
     sides: { readonly source: Side; readonly target: Target },
@@ -59,6 +61,7 @@ export class PairReader {
   /** Whether the mirror deals with this relative path. */
   covers(subpath: string): boolean {
     const { source, target, filter } = this.#options;
+    if (subpath === this.postponed) return false;
     return (
       filter.has(subpath) && ![source, target].some(({ root }) => isReserved(pathAt(root, subpath)))
     );
@@ -129,10 +132,13 @@ export class PairReader {
   }
 
   /** Returns the names of the children on either side, also of those that are not covered. */
-  async childNames(subpath: string, { original, copy }: SeenPair): Promise<string[]> {
+  async childNames(
+    subpath: string,
+    { original, copy }: Record<"original" | "copy", Pick<SeenNode, "stat"> | null>,
+  ): Promise<string[]> {
     const list = async (
       { client, root }: Side,
-      node: SeenNode | null,
+      node: Pick<SeenNode, "stat"> | null,
     ): Promise<readonly string[]> => {
       if (node === null || node.stat.numChildren === 0) return [];
       // The next rescan reports a node that has just become unreadable.

@@ -4,9 +4,7 @@
  */
 import type { TransactionOp } from "../../client/index.ts";
 import { CHILD_COUNTER_MAX } from "../../tree/index.ts";
-import { joinPath } from "../../wire/index.ts";
 import { SubtreeError } from "../subtree-error.ts";
-import { COUNTER_NAME } from "../temporary-names.ts";
 
 /** The most numbers to skip for one counter, by default. */
 export const RAISE_MAX = 1_000_000;
@@ -40,9 +38,8 @@ export function planRaise(
   throw new SubtreeError("too-far", `${refusal()}${needed}, and ${limit}`, { advice });
 }
 
-/** Returns the operations that skip one number. They must stay in one transaction. */
-export function raiseOps(parent: string): TransactionOp[] {
-  const path = joinPath(parent, COUNTER_NAME);
+/** Returns the operations that skip one number with a child. They must stay in one transaction. */
+export function raiseOps(path: string): TransactionOp[] {
   return [
     { type: "create", path, data: null },
     { type: "delete", path },

@@ -14,12 +14,14 @@ import { SubtreeError } from "../subtree-error.ts";
 import { overlap } from "../subtree-format.ts";
 import { inBatches } from "../subtree-table.ts";
 import type { Target } from "./target.ts";
-import { serverPathOf } from "./tenants.ts";
+import { Tenants, serverPathOf } from "./tenants.ts";
 
 const QUOTA_ROOT = "/zookeeper/quota";
 const LIMITS_NAME = "zookeeper_limits";
 const USAGE_NAME = "zookeeper_stats";
 const UNITS = ["znodes", "bytes"] as const;
+/** Enough for the child that raises a counter, with a long path. */
+const COUNTER_ROOM = { znodes: 1, bytes: 4096 };
 
 /** What one operation adds. Both numbers are negative for a deletion. */
 export interface Growth {
@@ -48,6 +50,8 @@ interface Quota {
   readonly isTenants: boolean;
   readonly limit: Amounts;
   readonly used: Amounts;
+  /** The sum of all growth so far. */
+  readonly added: Amounts;
   /** The highest usage that a growing operation leads to. */
   readonly needed: Amounts;
 }
@@ -57,7 +61,7 @@ export async function checkQuota(target: Target, demand: Demand): Promise<void> 
   const grows = ({ znodes, bytes }: Growth): boolean => znodes > 0 || bytes > 0;
   if (!Iterator.from(demand.growth()).some(grows)) return;
   const stored = await readStoredQuotas(target);
-  const exceeded = await addUp(target, stored ?? new SubtreeIndex(), inBatches(demand.growth()));
+  const exceeded = (await addUp(target, stored, inBatches(demand.growth()))).filter(excessOf);
   const certain = exceeded.find(({ isTenants }) => isTenants);
   if (certain !== undefined) throw refusal(target, certain);
   const isBlind = stored === null || target.tenants.hasUnreported;
@@ -67,25 +71,37 @@ export async function checkQuota(target: Target, demand: Demand): Promise<void> 
 }
 
 /**
- * For a writer without a plan to rehearse. It checks only the quotas that are sure to be enforced.
+ * For a writer that has no plan, and finds a working order itself. It checks only the result, and
+ * only against the quotas that this client can see.
  *
+ * @param growth in any order. It is read only if there is a quota.
+ * @returns whether the result may leave no room to raise a counter.
  * @throws SubtreeError `quota`
  */
-export async function checkTenantQuota(
+export async function checkResult(
   target: Target,
   growth: AsyncIterable<readonly Growth[]>,
-): Promise<void> {
-  const [exceeded] = await addUp(target, new SubtreeIndex(), growth);
-  if (exceeded !== undefined) throw refusal(target, exceeded);
+): Promise<boolean> {
+  const { client, root } = target;
+  // The usage may have changed since the target was opened.
+  const tenants = target.tenants.hasQuota(root) ? await Tenants.of(client, root) : target.tenants;
+  const quotas = await addUp({ client, root, tenants }, await readStoredQuotas(target), growth);
+  for (const quota of quotas) {
+    const { needed, used, added } = quota;
+    for (const unit of UNITS) needed[unit] = added[unit] > 0 ? used[unit] + added[unit] : 0;
+    if (excessOf(quota)) throw refusal(target, quota);
+  }
+  return quotas.some((quota) => UNITS.some((unit) => roomOf(quota, unit) < COUNTER_ROOM[unit]));
 }
 
-/** Returns the quotas that are exceeded. */
+/** Returns the quotas that the growth counts against. */
 async function addUp(
-  target: Target,
-  stored: SubtreeIndex<Quota>,
+  target: Pick<Target, "client" | "root" | "tenants">,
+  stored: SubtreeIndex<Quota> | null,
   growth: AsyncIterable<readonly Growth[]>,
 ): Promise<Quota[]> {
-  if (stored.isEmpty && target.tenants.isEmpty) return [];
+  const hasStored = stored !== null && !stored.isEmpty;
+  if (!hasStored && !target.tenants.hasQuota(target.root)) return [];
   const ofTenants = new Map<string, Quota>();
   const tenantsQuota = (path: string): Quota | undefined => {
     const report = target.tenants.reportAt(path);
@@ -97,27 +113,41 @@ async function addUp(
       isTenants: true,
       limit: { znodes: limits.znodes ?? Infinity, bytes: limits.bytes ?? Infinity },
       used: { znodes: usage.znodes, bytes: usage.bytes },
-      needed: { znodes: 0, bytes: 0 },
+      ...untouched(),
     };
     ofTenants.set(name, quota);
     return quota;
   };
-  const exceeded = new Set<Quota>();
+  const quotas = new Set<Quota>();
   const add = ({ path, znodes, bytes }: Growth): void => {
-    const innermost = stored.isEmpty ? undefined : stored.above(path).sort(innermostFirst)[0];
+    const innermost = hasStored ? stored.above(path).sort(innermostFirst)[0] : undefined;
     for (const quota of [tenantsQuota(path), innermost]) {
       if (quota === undefined) continue;
       const pathBytes = quota.isTenants ? Buffer.byteLength(serverPathOf(target.client, path)) : 0;
       const more = { znodes, bytes: bytes + znodes * pathBytes };
+      const { needed, used, added } = quota;
       for (const unit of UNITS) {
-        quota.used[unit] += more[unit];
-        if (more[unit] > 0) quota.needed[unit] = Math.max(quota.needed[unit], quota.used[unit]);
-        if (quota.needed[unit] > quota.limit[unit]) exceeded.add(quota);
+        added[unit] += more[unit];
+        if (more[unit] > 0) needed[unit] = Math.max(needed[unit], used[unit] + added[unit]);
       }
+      quotas.add(quota);
     }
   };
   for await (const batch of growth) batch.forEach(add);
-  return [...exceeded];
+  return [...quotas];
+}
+
+function untouched(): Pick<Quota, "added" | "needed"> {
+  return { added: { znodes: 0, bytes: 0 }, needed: { znodes: 0, bytes: 0 } };
+}
+
+function excessOf({ needed, limit }: Quota): keyof Amounts | undefined {
+  return UNITS.find((unit) => needed[unit] > limit[unit]);
+}
+
+/** Returns what is free in the end. */
+function roomOf({ limit, used, added }: Quota, unit: keyof Amounts): number {
+  return limit[unit] - used[unit] - added[unit];
 }
 
 /** Only the innermost of ZooKeeper's quotas counts a znode. */
@@ -144,9 +174,8 @@ async function readStoredQuotas({ client, root }: Target): Promise<SubtreeIndex<
         read(path, USAGE_NAME, ["count", "bytes"]),
       ]);
       for (const unit of UNITS) if (limit[unit] < 0 || used[unit] < 0) limit[unit] = Infinity;
-      const needed = { znodes: 0, bytes: 0 };
       const name = `the hard quota of '${path}'`;
-      quotas.set(path, { path, name, isTenants: false, limit, used, needed });
+      quotas.set(path, { path, name, isTenants: false, limit, used, ...untouched() });
     }
     return names
       .filter((name) => name !== LIMITS_NAME && name !== USAGE_NAME)
@@ -172,12 +201,14 @@ async function rehearse({ client, root }: Target, demand: Demand): Promise<boole
 }
 
 function refusal({ root }: Target, quota: Quota | undefined): SubtreeError {
-  const unit = UNITS.find((one) => quota && quota.needed[one] > quota.limit[one]);
+  const unit = quota && excessOf(quota);
   const reason =
     quota && unit
       ? `it needs ${formatCount(quota.needed[unit])} ${unit}, and ${quota.name} allows ` +
         formatCount(quota.limit[unit])
       : "it would exceed a quota, or the servers' memory";
-  const advice = "Raise the quota, or delete other znodes";
-  return new SubtreeError("quota", `Cannot write '${root}': ${reason}. ${advice}`);
+  const problem = `Cannot write '${root}': ${reason}. Raise the quota, or delete other znodes`;
+  const isForCounter = quota && unit && roomOf(quota, unit) >= 0;
+  const advice = ". The result fits, but not the child that raises a counter: see --no-counters";
+  return new SubtreeError("quota", problem, isForCounter ? { advice } : {});
 }

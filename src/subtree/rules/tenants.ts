@@ -9,6 +9,7 @@ import { SubtreeIndex, correctedAcl } from "../../tree/index.ts";
 import { PROTECTION_PROBE, Perms, isInSubtree, isSameAcl } from "../../wire/index.ts";
 import { joinPath, parentPath, type Acl } from "../../wire/index.ts";
 import { retryRead } from "../read-subtree.ts";
+import { overlap } from "../subtree-format.ts";
 import { isProtected } from "./protection.ts";
 
 const REPORT_TIMEOUT_MS = 10_000;
@@ -21,6 +22,7 @@ export class Tenants {
   readonly #client: EnsembleClient;
   /** By the servers' paths. */
   readonly #byPath = new SubtreeIndex<Tenant>();
+  readonly #limitedPaths: string[] = [];
   /** Whether the subtree may belong to a tenant whose quota is not known. */
   hasUnreported = false;
 
@@ -41,6 +43,8 @@ export class Tenants {
       if (state === "PathTaken") continue;
       if (!path.endsWith(HIDDEN)) {
         tenants.#byPath.set(path, { name, path, acl, adopt: false, report });
+        if ((report.limits.znodes ?? report.limits.bytes) !== null)
+          tenants.#limitedPaths.push(path);
       } else {
         tenants.hasUnreported = true;
         mayHide ||= acl === "Enforced" && isInSubtree(serverPathOf(client, root), parentPath(path));
@@ -50,14 +54,15 @@ export class Tenants {
     return tenants;
   }
 
-  get isEmpty(): boolean {
-    return this.#byPath.isEmpty;
-  }
-
   /** Returns the ACL that the servers store in the place of `asked`; null if they keep it. */
   imposedAcl(path: string, asked: readonly Acl[]): readonly Acl[] | null {
     const tenant = this.#at(path);
     return tenant ? correctedAcl(tenant, asked, this.#isRootOf(tenant, path)) : null;
+  }
+
+  /** Whether a tenant at, above or below a path is known to have a quota. */
+  hasQuota(path: string): boolean {
+    return this.#limitedPaths.some((top) => overlap(top, serverPathOf(this.#client, path)));
   }
 
   reportAt(path: string): TenantReport | undefined {
@@ -109,7 +114,7 @@ export class Tenants {
   }
 
   #at(path: string): Tenant | undefined {
-    if (this.isEmpty) return undefined;
+    if (this.#byPath.isEmpty) return undefined;
     return this.#byPath.above(serverPathOf(this.#client, path))[0];
   }
 
