@@ -329,8 +329,8 @@ export class MirrorRun {
   }
 
   #inconsistent(): MirrorError {
-    const { source, target } = this.#sides;
-    const problem = `The copy at '${target.root}' is not consistent: '${source.root}' keeps changing`;
+    const { root } = this.#sides.target;
+    const problem = `The copy at '${root}' is not a consistent snapshot: the source keeps changing`;
     const advice = "Pause its writers, or accept znodes from different times: --allow-inconsistent";
     return new MirrorError("conflict", `${problem}. ${advice}`);
   }

@@ -45,7 +45,8 @@ export class QuietCheck {
   async run(catchUp: () => Promise<void>): Promise<boolean> {
     const { status } = this.#parts;
     if (this.#source.client.lastZxidSeen === this.#startZxid) return true;
-    const writeCount = (): number => Object.values(status.counts).reduce((sum, one) => sum + one);
+    const { counts } = status;
+    const writeCount = (): number => counts.created + counts.changed + counts.deleted;
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       if (status.problemPaths().length > 0) return true;
       const seen = (this.#seen = { written: new Set<string>(), hasOthers: false });
