@@ -25,7 +25,7 @@ const REHEARSAL_BYTES_MAX = 512 * 1024;
 
 export interface SubtreeImport {
   readonly client: EnsembleClient;
-  readonly subtree: Pick<Subtree, "nodes">;
+  readonly subtree: Pick<Subtree, "nodes" | "isPartial">;
   readonly options: ImportOptions;
   readonly onProgress: OnProgress;
   /** Reports the comparisons that an import repeats. */
@@ -44,6 +44,12 @@ export async function compareSubtree(call: SubtreeImport): Promise<ImportPlan> {
   const hasReserved = serverRoot === "/" && subtree.nodes.table.find("/zookeeper");
   if (isZooKeeperPath(serverRoot) || hasReserved) {
     throw new SubtreeError("usage", "Cannot import into '/zookeeper': the path is reserved");
+  }
+  if (subtree.isPartial && options.deletesExtra) {
+    const problem =
+      "the source has only the znodes of one deletion, so all others would be deleted";
+    const advice = ". Replace --delete-extra with --only-missing";
+    throw new SubtreeError("usage", `Cannot import '${root}': ${problem}`, { advice });
   }
   const target = await Target.open(client, root);
   // A client cannot see the parent of its chroot.

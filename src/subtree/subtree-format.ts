@@ -65,6 +65,8 @@ export interface SubtreeHeader {
   readonly isConsistent: boolean;
   /** Whether the kinds of the nodes are known; if not, any may look `persistent`. */
   readonly hasKinds: boolean;
+  /** Whether it lacks znodes on purpose, as the export of a deletion does. @default false */
+  readonly isPartial?: true;
   /** Number of ephemeral nodes, which the file leaves out. */
   readonly ephemeralCount: number;
 }
@@ -106,6 +108,7 @@ export function* formatSubtree(subtree: Subtree): Generator<string> {
     source,
     consistent: isConsistent,
     kinds: hasKinds,
+    partial: subtree.isPartial,
     ephemeralsLeftOut: ephemeralCount,
     last: pathAt(path, last === undefined ? "" : nodes.table.subpathAt(last)),
   });
@@ -226,6 +229,7 @@ export class SubtreeParser {
       source: String(fields["source"]),
       isConsistent: fields["consistent"] !== false,
       hasKinds: fields["kinds"] === true,
+      ...(fields["partial"] === true && { isPartial: true }),
       ephemeralCount: read("ephemeralsLeftOut", COUNTER),
     };
   }

@@ -98,6 +98,8 @@ test("a large deletion is found in the archive, and the printed command undoes i
   const logged = await run("inspect", "log", ensemble.member(2).dataFolder, ...filter);
   expect(logged).toMatchObject({ lines: archived.lines, error: undefined });
 
+  const destructive = runLine(undoOf(lines).replace("--only-missing", "--delete-extra"));
+  await expect(destructive).rejects.toThrow("only the znodes of one deletion");
   expect((await runLine(undoOf(lines))).stdout).toMatch(/^Imported: 1501 created, /u);
   expect((await client.getChildren("/kafka/topics")).children).toHaveLength(TOPICS);
   expect(String((await client.getData("/kafka/topics/t7")).data)).toBe("/kafka/topics/t7");

@@ -57,6 +57,7 @@ export async function exportDeletion(
     ...header,
     isConsistent: before.isConsistent && fault === null,
     hasKinds: true,
+    isPartial: true,
     ephemeralCount,
     nodes: await table.listSorted(() => true),
     warnings,
