@@ -16,6 +16,7 @@ import {
   wantPasswords,
 } from "../support/ensemble/session-passwords.ts";
 import { reloadServers } from "../support/ensemble/session-passwords.ts";
+import { eventually } from "../support/eventually.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { RawClient, body } from "./support/raw-client.ts";
 
@@ -48,6 +49,14 @@ const computed = (sessionId: bigint): Login => ({
 const homeOf = (ensemble: TestEnsemble, id: number) =>
   `${ensemble.member(id).dataFolder}/version-2`;
 
+function hasLogged(ensemble: TestEnsemble, id: number, sessionId: bigint): boolean {
+  const home = homeOf(ensemble, id);
+  const bytes = Buffer.alloc(8);
+  bytes.writeBigInt64BE(sessionId);
+  const logs = readdirSync(home).filter((name) => name.startsWith("log."));
+  return logs.some((name) => readFileSync(`${home}/${name}`).includes(bytes));
+}
+
 async function expectClosed(ensemble: TestEnsemble, login: Login): Promise<void> {
   for (const id of ensemble.ids) {
     expect(await visit(ensemble, id, computed(login.sessionId))).toBeNull();
@@ -72,6 +81,10 @@ test.for([
 test("the key survives restarts, a lost file and a replaced disk, and is nowhere else", async () => {
   const ensemble = await start(3, LONG);
   const login = (await visit(ensemble, 2))!;
+  // A server answers before it has logged the session, if the others have.
+  await eventually("the logs are equal", () =>
+    ensemble.ids.every((id) => hasLogged(ensemble, id, login.sessionId)),
+  );
   await ensemble.kill();
   // With equal logs, the server with the highest id leads.
   rmSync(`${homeOf(ensemble, 3)}/sessionKey.json`);
