@@ -108,7 +108,7 @@ export class RoleChanges {
     return !isLeading || (config.leaderServes && router.canPropose);
   }
 
-  #leave({ role, isHandOver = false }: RoleEvent): void {
+  #leave({ role, isHandOver }: RoleEvent): void {
     const { config, readOnly, retention, hold } = this.#options;
     readOnly.roleChanged(role, this.#options.nowMs());
     this.suspend(isHandOver);
