@@ -3,6 +3,7 @@
  * unavailable store, leak nothing, leave the archive intact, and succeed when it is retried.
  */
 import { describe, expect, test, vi } from "vitest";
+import { readTransactions } from "../../../src/backup/archive/read-history.ts";
 import {
   ArchiveReader,
   BackupError,
@@ -14,7 +15,6 @@ import {
   prune,
   readForRestore,
   readTreeAt,
-  readTransactions,
   runArchiver,
   verifyArchive,
 } from "../../../src/backup/index.ts";
