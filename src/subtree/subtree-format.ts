@@ -53,7 +53,7 @@ const ENTRIES = v.message(
 export interface SubtreeHeader {
   /** The root. Like all paths of the file, it is relative to `chroot`. */
   readonly path: string;
-  /** The chroot through which it was read, or "" for none. Files before 0.7.0 do not say. */
+  /** The chroot through which it was read, or "" for none. Older files do not say. */
   readonly chroot?: string | undefined;
   /** The zxid at which the subtree was read. */
   readonly zxid: bigint;
