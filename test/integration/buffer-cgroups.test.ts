@@ -71,8 +71,8 @@ async function start({ mib, hasTls, workers, isFull }: Setup) {
     const data = Buffer.from(VALUE);
     await fillMemory([await ensemble.client()], "/big", { data, window: 4 });
   }
-  const openMany = (count: number) =>
-    Promise.all(Array.from({ length: count }, () => open("127.0.0.1")));
+  // One by one, because hundreds of handshakes at once can outlast their timeout.
+  const openMany = (count: number) => Array.fromAsync({ length: count }, () => open("127.0.0.1"));
   const closings = () => ensemble.log(1).filter((record) => "bufferLimitBytes" in record);
   return { quiet, openMany, closings };
 }

@@ -9,6 +9,7 @@ const STALLED_WEIGHT = 16;
 const REMAINING_SHARE = 7 / 8;
 
 export interface BufferHolder {
+  readonly remoteAddress: string;
   /** `jute.maxbuffer`. */
   readonly frameBytesMax: number;
   readonly frames: {
@@ -20,7 +21,10 @@ export interface BufferHolder {
   };
 }
 
-/** Returns those that hold the most, as many as must go for the rest to fit the room. */
+/**
+ * Returns those that hold the most, as many as must go for the rest to fit the room. Addresses are
+ * compared first, because each of a crowd may hold less than a neighbour with one long frame.
+ */
 export function largestHolders<Holder extends BufferHolder>(
   connections: Iterable<Holder>,
   { total, roomBytes }: BufferLimits,
@@ -31,7 +35,10 @@ export function largestHolders<Holder extends BufferHolder>(
     return bytesOf(holder) * (1 + stalled * STALLED_WEIGHT);
   };
   const holders = [...connections].filter((each) => bytesOf(each) > 0);
-  holders.sort((left, right) => weightOf(right) - weightOf(left));
+  const byAddress = new Map<string, number>();
+  const sumOf = ({ remoteAddress }: Holder): number => byAddress.get(remoteAddress) ?? 0;
+  for (const each of holders) byAddress.set(each.remoteAddress, sumOf(each) + weightOf(each));
+  holders.sort((left, right) => sumOf(right) - sumOf(left) || weightOf(right) - weightOf(left));
   const spared = holders.find((each) => isBusyWithOneFrame(each, roomBytes));
   const others = holders.filter((each) => each !== spared);
   const bytes = total.memory - (spared === undefined ? 0 : bytesOf(spared));

@@ -16,7 +16,9 @@ const COOLDOWN_FACTOR = 3;
 /** With fewer free MiB there is no pause: slow writes are better than a kill. */
 const SCARCE_MIB = 16;
 
-let collector: (() => void) | undefined;
+type Collector = (options?: { type: "minor" }) => void;
+
+let collector: Collector | undefined;
 
 /** Starts to watch; returns the function that stops it. */
 export function watchGarbage(budget: Pick<MemoryBudget, "limitMiB">, clock: Clock): () => void {
@@ -49,5 +51,8 @@ export function collectIfWorth(garbageBytes: number): boolean {
 
 function collect(): void {
   if (collector === undefined) setFlagsFromString("--expose-gc");
-  (collector ??= runInNewContext("gc") as () => void)();
+  collector ??= runInNewContext("gc") as Collector;
+  collector();
+  // Another thread frees the dead buffers, late on a busy machine. A young collection waits for it.
+  collector({ type: "minor" });
 }
