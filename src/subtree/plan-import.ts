@@ -74,6 +74,8 @@ export class ImportPlanner {
   readonly #counts = { created: 0, changed: 0, deleted: 0, unchanged: 0, extra: 0 };
   readonly #replaced = { keptAcls: 0, imposedAcls: 0 };
   #changeCount = 0;
+  /** Whether an unfinished run has left an interim ACL on a znode that the subtree lacks. */
+  #hasUnlockedExtra = false;
 
   constructor(nodes: NodeList, options: ImportOptions, writer: Identity) {
     this.#rows = new PlanRows(nodes, options.root);
@@ -94,8 +96,10 @@ export class ImportPlanner {
       rows.mark(at, Flag.pinned);
       at = rows.table.parentOf(at);
     }
-    if (!rows.is(row, Flag.wanted)) this.#counts.extra += 1;
-    else if (!isSameData(live.data, rows.table.at(row).data)) {
+    if (!rows.is(row, Flag.wanted)) {
+      this.#counts.extra += 1;
+      this.#hasUnlockedExtra ||= this.#isUnlocked(row);
+    } else if (!isSameData(live.data, rows.table.at(row).data)) {
       if (this.#options.keepsPresent) rows.mark(row, Flag.differing);
       else this.#addStep(row, Flag.setData);
     }
@@ -127,7 +131,7 @@ export class ImportPlanner {
   async plan(): Promise<ImportPlan> {
     const rows = this.#rows;
     for await (const batch of inBatches(rows.wanted)) for (const row of batch) this.#planNode(row);
-    await this.#planDeletions();
+    await this.#planExtras();
     for await (const batch of inBatches(rows.all())) for (const row of batch) this.#planAccess(row);
     return {
       ...this.#counts,
@@ -212,9 +216,10 @@ export class ImportPlanner {
     }
   }
 
-  async #planDeletions(): Promise<void> {
+  async #planExtras(): Promise<void> {
     const rows = this.#rows;
-    if (!this.#options.deletesExtra || this.#counts.extra === 0) return;
+    const { deletesExtra } = this.#options;
+    if (!(deletesExtra || this.#hasUnlockedExtra) || this.#counts.extra === 0) return;
     const present = await rows.table.listSorted(
       ({ row, childCount }) =>
         rows.is(row, Flag.present) && (childCount > 0 || !rows.is(row, Flag.wanted)),
@@ -223,7 +228,10 @@ export class ImportPlanner {
     for (const row of rows.shrinking) {
       if (rows.is(row, Flag.wanted)) continue;
       rows.table.at(row).aclIndex = rows.table.acls.acquire(this.#lastingAcl(row) ?? []);
-      if (rows.is(row, Flag.pinned)) continue;
+      if (!deletesExtra || rows.is(row, Flag.pinned)) {
+        if (this.#isUnlocked(row)) this.#addStep(row, Flag.setAcl);
+        continue;
+      }
       this.#addStep(row, Flag.delete);
       rows.mark(rows.table.parentOf(row), Flag.losesChild);
       this.#counts.deleted += 1;
@@ -253,6 +261,12 @@ export class ImportPlanner {
   #lastingAcl(row: number): SubtreeNode["acl"] | undefined {
     const old = this.#rows.oldAcls.get(row);
     return old && lastingAcl(old);
+  }
+
+  /** Whether a present znode has an interim ACL that this writer can remove. */
+  #isUnlocked(row: number): boolean {
+    const old = this.#rows.oldAcls.get(row) ?? [];
+    return lastingAcl(old).length < old.length && this.#writer.may(old, Perms.admin);
   }
 
   #has(step: ImportStep): boolean {

@@ -28,7 +28,7 @@ export class PlanRows {
   readonly table: SubtreeTable;
   /** The rows of the subtree, parents first. */
   readonly wanted: Uint32Array;
-  /** The present rows that are deleted, or may lose children. Children come first. */
+  /** The extra rows and their possible parents, if any of them changes. Children come first. */
   shrinking: Uint32Array = new Uint32Array();
   readonly versions = new Column();
   readonly aversions = new Column();

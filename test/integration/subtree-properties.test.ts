@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { ZkError, digestAcl } from "../../src/client/index.ts";
 import type { SubtreeNode } from "../../src/subtree/index.ts";
 import { publicPerms } from "../../src/tree/index.ts";
-import { Perms, openAcl, type Acl } from "../../src/wire/index.ts";
+import { Perms, isSameAcl, openAcl, type Acl } from "../../src/wire/index.ts";
 import { eventually } from "../support/eventually.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 import { Server, TOOLS, type Intercept, type Job, type Write } from "./support/copy-tools.ts";
@@ -202,6 +202,12 @@ async function expectCopied(trial: Trial, job: Job, { isLatest }: { isLatest: bo
   }
 }
 
+/** Each write to such a copy needs an interim ACL, which no replayed transaction can set. */
+async function locksTwins({ target, root }: Job): Promise<boolean> {
+  const { acl } = await target.admin.getAcl(`${root}/x`);
+  return isSameAcl(acl, ACLS.administered);
+}
+
 async function check(trial: Trial, source: Server, target: Server): Promise<string> {
   const { tool, drawn, base, root } = trial;
   const user = drawn.place === "tenant" ? trial.name : "me";
@@ -221,7 +227,10 @@ async function check(trial: Trial, source: Server, target: Server): Promise<stri
   const before = await target.nodes(base);
   const first = await (drawn.isBusy ? whileBusy(job, run(drawn)) : run(drawn));
   if (first.error === undefined) await expectCopied(trial, job, { isLatest: !drawn.isBusy });
-  else if (first.error !== "Error: killed") {
+  else if (first.error.includes("not a consistent snapshot")) {
+    expect(await locksTwins(job), first.error).toBe(true);
+    expect([tool, drawn.isBusy]).toEqual(["mirror", true]);
+  } else if (first.error !== "Error: killed") {
     expect(first.error).toMatch(/quota/u);
     expect(trial.mustFit, first.error).toBe(false);
     // A chroot hides ZooKeeper's quotas, but a mirror has none.

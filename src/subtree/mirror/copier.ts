@@ -1,7 +1,7 @@
 /**
  * Reconciles the target with the source, many paths at a time. A visit reads one relative path on
- * both sides, takes one step, and returns the paths to visit next. So parents are created before
- * their children and deleted after them, in whatever order the visits begin.
+ * both sides, updates the copy, and returns the paths to visit next. So parents are created
+ * before their children and deleted after them, in whatever order the visits begin.
  */
 import { ZkError, hasCode } from "../../client/index.ts";
 import { ReadBacklog } from "../../recipes/index.ts";
@@ -16,9 +16,9 @@ import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
 import type { PairReader, SeenPair } from "./pair-reader.ts";
-import { planStep, type Pair, type Plan, type SeenNode, type Step } from "./plan-step.ts";
+import { planStep, type Pair, type Plan, type Step } from "./plan-step.ts";
 import type { Problem } from "./state-format.ts";
-import type { TargetWriter } from "./target-writer.ts";
+import type { PathStep, TargetWriter } from "./target-writer.ts";
 
 /** Errors that concern one node. The mirror reports them and copies the other nodes. */
 const refusals = [
@@ -43,6 +43,8 @@ export interface CopierParts {
 /** What the replay has done at a relative path since a visit to it began. */
 interface Visit {
   replay: "none" | "begun" | "done";
+  /** Whether it has created or deleted the copy, so that the ACL that was read is gone. */
+  isReplaced?: boolean;
 }
 
 export class Copier {
@@ -70,6 +72,7 @@ export class Copier {
   readonly #overQuota = new Set<string>();
   /** The writer's `freedCount` when those were last tried. */
   #freedCount = 0;
+  #isClosed = false;
 
   constructor(parts: CopierParts) {
     this.#parts = parts;
@@ -79,6 +82,10 @@ export class Copier {
 
   /** @param markStale whether the replay must leave the relative path alone until it is visited. */
   add(subpath: string, markStale = false): void {
+    if (!this.#isClosed) this.#add(subpath, markStale);
+  }
+
+  #add(subpath: string, markStale: boolean): void {
     if (!this.#parts.reader.covers(subpath)) return;
     if (markStale) this.#stale.set(subpath, {});
     if (this.#waiting === null) this.visit(subpath);
@@ -117,9 +124,11 @@ export class Copier {
     if (visit?.replay === "none") visit.replay = "begun";
   }
 
-  replayed(subpath: string): void {
+  replayed(subpath: string, steps: readonly PathStep[]): void {
     const visit = this.#visits.get(subpath);
-    if (visit !== undefined) visit.replay = "done";
+    if (visit === undefined) return;
+    visit.replay = "done";
+    visit.isReplaced ||= steps.some(({ step }) => ["create", "delete"].includes(step.type));
   }
 
   /** Resolves when all paths that were added before the call are dealt with. */
@@ -153,6 +162,13 @@ export class Copier {
     if (held.length > 0) await this.#held.release(held, () => this.#visitAll(held));
   }
 
+  /** Accepts no more paths, and completes those that it has, so that no interim ACL remains. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.settled();
+    while (this.#held.paths.length > 0) await this.finish();
+  }
+
   /** Stops at the first refusal, so that a quota that is still full costs few writes. */
   async #retryOverQuota(): Promise<void> {
     const all = [...this.#overQuota];
@@ -166,7 +182,7 @@ export class Copier {
   }
 
   #visitAll(subpaths: readonly string[]): Promise<void> {
-    for (const subpath of subpaths) this.add(subpath, true);
+    for (const subpath of subpaths) this.#add(subpath, true);
     return this.settled();
   }
 
@@ -202,8 +218,13 @@ export class Copier {
     }
     const { step, conflict } = this.plan(subpath, pair);
     if (step !== undefined || conflict !== undefined) await this.awaitReplay?.();
-    if (visit.replay === "done" && this.#stale.has(subpath)) {
-      // The replay has left the ACL alone, and what was read is out of date.
+    // An ACL takes several requests, and the replay must not write between them, nor end them.
+    const mustExcludeReplay =
+      this.#leadsToAcl(step, pair) && staleToken === undefined && visit.isReplaced !== true;
+    // The replay has left the ACL alone, and what was read is out of date.
+    const isOutdated = visit.replay === "done" && this.#stale.has(subpath);
+    if (mustExcludeReplay || isOutdated) {
+      this.#stale.set(subpath, {});
       if (isDeep) this.#deep.add(subpath);
       for (const orphan of orphans) this.#waitFor(subpath, orphan);
       return [subpath];
@@ -220,6 +241,12 @@ export class Copier {
     }
     const children = isDeep || pair.copy === null ? await reader.children(subpath, pair) : [];
     return this.#descend([...next, ...orphans], children);
+  }
+
+  /** Whether a step changes the ACL of a copy, or such a step must follow it. */
+  #leadsToAcl(step: Step | undefined, { original, copy }: Pair): boolean {
+    if (step === undefined || original === null || copy === null) return false;
+    return step.type === "setAcl" || !this.#parts.target.writer.isStoredAs(original.acl, copy.acl);
   }
 
   *#descend(first: readonly string[], children: Iterable<string>): Generator<string> {
@@ -278,14 +305,19 @@ export class Copier {
       const hasCopy = copy !== null && step?.type !== "delete";
       return { next: hasCopy ? [] : [parentSubpath(subpath)], hasCopy };
     }
+    if (this.#leadsToAcl(step, pair)) {
+      // All steps lead to the same original, or a busy znode would never get its own ACL.
+      const found = await reader.readCopy(subpath);
+      if (typeof found === "string" || found.copy === null)
+        return { next: [subpath], hasCopy: true };
+      return this.#follow(subpath, { ...pair, ...found }, visit);
+    }
     // A new copy may have inherited an ACL that it must not keep, such as an interim one.
     const mayInherit =
+      step?.type === "create" &&
       isSameAcl(original.acl, openAcl) &&
       (reader.allowsOpen || this.#held.has(parentSubpath(subpath)));
-    const mayDiffer = (acl: SeenNode["acl"]): boolean =>
-      step?.type === "setAcl" || !isSameAcl(original.acl, acl);
-    const needsMore = step !== undefined && (copy ? mayDiffer(copy.acl) : mayInherit);
-    return { next: needsMore ? [subpath] : [], hasCopy: true };
+    return { next: mayInherit ? [subpath] : [], hasCopy: true };
   }
 
   #afterFailure(subpath: string, step: Step, error: unknown): string[] {

@@ -183,15 +183,20 @@ export class MirrorRun {
     if (replay !== null) copier.awaitReplay = awaitReplay;
     replay?.beginAfter(client.lastZxidSeen);
     const { isOnce, allowsInconsistent = false } = this.#options;
-    const isAccepted =
-      !isOnce ||
-      (replay === null
-        ? allowsInconsistent || (await quiet.run(catchUp))
-        : (await this.#endExactly(parts, copier, replay)) || allowsInconsistent);
+    let isExact = false;
+    if (isOnce) {
+      if (replay !== null) isExact = await this.#endExactly(copier, replay);
+      else if (!allowsInconsistent) isExact = await quiet.run(catchUp);
+      await copier.close();
+      if (isExact && replay !== null) await parts.counters.raise(() => Promise.resolve());
+    }
     await publish();
     this.#ending.signal.throwIfAborted();
-    if (!isAccepted) throw this.#inconsistent();
-    if (isOnce) return;
+    if (isOnce) {
+      // The caller reports problems, which tell the user more.
+      if (isExact || allowsInconsistent || this.#hasProblems) return;
+      throw this.#inconsistent();
+    }
     status.enter("following");
     void this.#repeat(MEASURE_MS, catchUp);
     await this.#repeat(this.#options.rescanMs, async () => {
@@ -216,20 +221,23 @@ export class MirrorRun {
   /**
    * Leaves the target in a state that the source has had. That holds between two replayed
    * transactions, once the copier has nothing to do and the replay has passed all that it has read.
-   * Returns false if ACLs or read-only znodes keep the copier busy.
+   * Returns false after a problem, or if ACLs or read-only znodes keep the copier busy.
    */
-  async #endExactly(parts: CopierParts, copier: Copier, replay: Replay): Promise<boolean> {
+  async #endExactly(copier: Copier, replay: Replay): Promise<boolean> {
     for (let round = 0; round < ENDING_ROUNDS_MAX; round++) {
       const { requestCount } = copier;
       await copier.settled();
       await copier.finish();
       await replay.reach(this.#sides.source.client.lastZxidSeen);
-      if (parts.status.problemPaths().length > 0) return true;
-      if (!(await replay.endIf(() => copier.requestCount === requestCount))) continue;
-      await parts.counters.raise(() => Promise.resolve());
-      return true;
+      if (this.#hasProblems) break;
+      if (await replay.endIf(() => copier.requestCount === requestCount)) return true;
     }
+    await replay.endIf(() => true);
     return false;
+  }
+
+  get #hasProblems(): boolean {
+    return this.#status.problemPaths().length > 0;
   }
 
   /** Tries the problems again, and scans for the changes that neither side's feed covers. */

@@ -38,7 +38,7 @@ export class QuietCheck {
   }
 
   /**
-   * Returns false if the source keeps changing. A copy with problems is not checked.
+   * Returns false if the source keeps changing, or the copy has problems.
    *
    * @param catchUp resolves when all changes before its call are dealt with.
    */
@@ -48,7 +48,7 @@ export class QuietCheck {
     const { counts } = status;
     const writeCount = (): number => counts.created + counts.changed + counts.deleted;
     for (let pass = 0; pass < PASSES_MAX; pass++) {
-      if (status.problemPaths().length > 0) return true;
+      if (status.problemPaths().length > 0) return false;
       const seen = (this.#seen = { written: new Set<string>(), hasOthers: false });
       await this.#copier.settled();
       const before = writeCount();

@@ -47,6 +47,7 @@ export class Replay {
   readonly #births = new Map<string, number>();
   /** Runs between two batches. */
   #interlude: (() => Promise<void>) | undefined;
+  #hasEnded = false;
   #hasHidden = false;
   #searchAtMs = 0;
   #reaching: { readonly zxid: bigint; readonly resolve: () => void }[] = [];
@@ -73,9 +74,9 @@ export class Replay {
     this.#fromZxid = zxid;
   }
 
-  /** Resolves when all up to `zxid` is repeated, or given to the copier. */
+  /** Resolves when all up to `zxid` is repeated, or given to the copier, or at the end. */
   async reach(zxid: bigint): Promise<void> {
-    if (zxid <= this.#doneZxid) return;
+    if (zxid <= this.#doneZxid || this.#hasEnded) return;
     const reached = new Promise<void>((resolve) => this.#reaching.push({ zxid, resolve }));
     await unlessAborted(this.#parts.ending.signal, reached);
   }
@@ -85,9 +86,11 @@ export class Replay {
     const answer = new Promise<boolean>((resolve) => {
       this.#interlude = () => {
         this.#interlude = undefined;
-        const ends = mayEnd();
-        resolve(ends);
-        return ends ? new Promise(() => undefined) : Promise.resolve();
+        this.#hasEnded = mayEnd();
+        resolve(this.#hasEnded);
+        if (!this.#hasEnded) return Promise.resolve();
+        for (const one of this.#reaching) one.resolve();
+        return new Promise(() => undefined);
       };
     });
     this.#working ??= this.#work();
@@ -212,7 +215,7 @@ export class Replay {
         this.#copier.add(subpath, true);
       }
     }
-    for (const subpath of plans.keys()) this.#copier.replayed(subpath);
+    for (const [subpath, steps] of plans) this.#copier.replayed(subpath, steps);
     // Such a copy may have inherited an ACL.
     if (opened.length === 0 || !(await this.#parts.target.isProtected())) return;
     for (const subpath of opened) this.#copier.add(subpath, true);

@@ -40,10 +40,10 @@ export function interimAcl(
   return opened(shared, writer);
 }
 
-/** Returns an ACL without the entries that an unfinished run has added, if any others remain. */
+/** Returns an ACL without what an unfinished run has added. If that is all, its writer stays. */
 export function lastingAcl(acl: readonly Acl[]): readonly Acl[] {
   const lasting = withoutInterim(acl);
-  return lasting.length > 0 ? lasting : acl;
+  return lasting.length > 0 ? lasting : acl.slice(1);
 }
 
 function withoutInterim(acl: readonly Acl[]): readonly Acl[] {

@@ -129,7 +129,10 @@ function runCopy(job: Job): Promise<void> {
   return runInShell(connect, ["cp", "-r", root, root.slice(chroot.length), "--to", "target:1"]);
 }
 
-async function runMirror(job: Job): Promise<void> {
+export async function runMirror(
+  job: Job,
+  { status = new MirrorStatus("test", systemTimers, quiet), allowsInconsistent = false } = {},
+): Promise<void> {
   const { root } = job;
   const endOf = (open: () => EnsembleClient) => ({
     root,
@@ -139,11 +142,11 @@ async function runMirror(job: Job): Promise<void> {
       return client;
     },
   });
-  const status = new MirrorStatus("test", systemTimers, quiet);
   const options = {
     source: endOf(() => job.source.connect("super")),
     target: endOf(() => writerOf(job)),
     filter: new PathFilter([], []),
+    allowsInconsistent,
     ...{ onConflict: "keep", acl: null, rescanMs: 3_600_000, isOnce: true, acceptsSource: false },
   } as const;
   await new Mirror(options, status).run(new AbortController().signal);
