@@ -30,6 +30,8 @@ export interface SubtreeImport {
   readonly onProgress: OnProgress;
   /** Reports the comparisons that an import repeats. */
   readonly onCompare?: OnProgress;
+  /** Stops the writes. The import then rejects with its reason. */
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -119,7 +121,7 @@ function firstOps(plan: ImportPlan): { ops: TransactionOp[]; isWhole: boolean } 
  *     `access` or `unsupported` when the servers refuse an operation.
  */
 export async function importSubtree(call: SubtreeImport, plan: ImportPlan): Promise<void> {
-  const { subtree, options, onProgress, onCompare = () => undefined } = call;
+  const { subtree, options, onCompare = () => undefined } = call;
   if (plan.changeCount === 0) return;
   const target = await Target.open(call.client, options.root);
   // A new node may have inherited an ACL, which only another comparison shows.
@@ -136,10 +138,10 @@ export async function importSubtree(call: SubtreeImport, plan: ImportPlan): Prom
   let rest = plan;
   for (let tries = 1; ; tries++) {
     try {
-      await execute(target, rest.writes(), rest.changeCount, onProgress);
+      await execute(target, rest.writes(), rest.changeCount, call);
       if (options.allowsOpen !== true) return;
       rest = await compare();
-      await execute(target, rest.steps().filter(opensNew), rest.changeCount, onProgress);
+      await execute(target, rest.steps().filter(opensNew), rest.changeCount, call);
       return;
     } catch (error) {
       const mayGoOn =
@@ -159,7 +161,7 @@ async function execute(
   target: Target,
   steps: Iterable<ImportStep>,
   total: number,
-  onProgress: OnProgress,
+  { onProgress, signal }: SubtreeImport,
 ): Promise<void> {
   const failures: unknown[] = [];
   const pending = new Set<Promise<void>>();
@@ -169,6 +171,7 @@ async function execute(
     // Data must not follow an ACL that was refused, nor an ACL such data.
     if (batch.type !== lastType) await Promise.all(pending);
     else if (pending.size === BATCHES_IN_FLIGHT) await Promise.race(pending);
+    if (signal?.aborted === true) failures.push(signal.reason);
     if (failures.length > 0) break;
     lastType = batch.type;
     const work = send(target, batch).then(

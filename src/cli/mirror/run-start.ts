@@ -60,7 +60,8 @@ export async function runStart(
   report({ event: "end", ...summary });
   if (!options.isOnce) return;
   const what = `The copy at '${options.target.root}' is not complete`;
-  if (stop.signal.aborted) throw new MirrorError("unfinished", `${what}: the run was stopped`);
+  const stopped = "the run was stopped. Run the same command again to resume";
+  if (stop.signal.aborted) throw new MirrorError("unfinished", `${what}: ${stopped}`);
   if (summary.problemCount > 0) throw new MirrorError("conflict", `${what}: see the nodes above`);
 }
 

@@ -1,7 +1,7 @@
 /**
  * The shell's terminal: prompts for lines, completes them at Tab, and asks for confirmation before
- * an action that cannot be undone. Ctrl-C clears the typed line, and stops a `watch` or a search.
- * During any other command it ends the shell. Ctrl-D leaves.
+ * an action that cannot be undone. Ctrl-C clears the typed line, and stops a `watch`, a search or
+ * a copy. During any other command it ends the shell. Ctrl-D leaves.
  */
 import { createInterface, type Interface } from "node:readline";
 import { ReadStream } from "node:tty";

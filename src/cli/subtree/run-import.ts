@@ -13,6 +13,7 @@ import {
 import type { ImportStep, Subtree } from "../../subtree/index.ts";
 import { pathProblem } from "../../wire/index.ts";
 import { connectByFlags, type ConnectFlags } from "../shared/access/connect.ts";
+import { withLastWords } from "../shared/last-words.ts";
 import { readCount } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output, type OutputFlags } from "../shared/output/output.ts";
@@ -58,7 +59,13 @@ export async function runImport(
     progress.end();
     const { dryRun = false } = flags;
     if (dryRun) await printSteps(plan.steps(), output);
-    else await importSubtree({ ...call, onProgress: progress.of("Changes done") }, plan);
+    else {
+      const state = `Stopped: '${options.root}' may be partly imported`;
+      await withLastWords(
+        () => output.remark(`${state}. Run the same command again to resume`),
+        () => importSubtree({ ...call, onProgress: progress.of("Changes done") }, plan),
+      );
+    }
     const howToOpen = options.keepsPresent ? "use setAcl" : "add --allow-open";
     for (const caveat of describeCaveats(plan, howToOpen)) output.remark(`warning: ${caveat}`);
     const { created, changed, deleted, unchanged, extra } = plan;

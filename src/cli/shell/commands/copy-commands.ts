@@ -30,7 +30,10 @@ export const cp: ShellCommand = {
     const { readOriginal, writeCopy } = await import("./copy-tree.ts");
     const transfer = transferOf(context, args);
     const original = await readOriginal(context, transfer, args.flags.has("-r"));
-    await withTarget(context, args, (client) => writeCopy(context, client, transfer, original));
+    const servers = args.flags.get(toFlag.name);
+    await withTarget(context, args, (client) =>
+      writeCopy(context, { client, servers }, transfer, original),
+    );
     showTransfer(context, transfer, original.nodes.length, ["Copied", "Would copy"]);
   },
 };

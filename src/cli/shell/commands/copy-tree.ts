@@ -4,7 +4,9 @@ import { ZkError, type EnsembleClient } from "../../../client/index.ts";
 import { KINDS_UNKNOWN, SubtreeError, importSubtree } from "../../../subtree/index.ts";
 import { compareSubtree, describeCaveats } from "../../../subtree/index.ts";
 import type { Subtree } from "../../../subtree/index.ts";
+import { withLastWords } from "../../shared/last-words.ts";
 import type { ShellContext } from "../shell-context.ts";
+import { stoppable } from "../stoppable.ts";
 import { optionsOf, planTarget, readSource } from "./subtree-transfer.ts";
 import type { Transfer } from "./subtree-transfer.ts";
 
@@ -27,13 +29,18 @@ export async function readOriginal(
   return { path, source: session.servers, timeMs: deps.clock.wallMs(), ...found };
 }
 
-/** Creates the copy on the servers of `client`. */
+/**
+ * Creates the copy on the servers of `client`.
+ *
+ * @param servers names them, unless they are the shell's.
+ */
 export async function writeCopy(
-  { progress, remark }: ShellContext,
-  client: EnsembleClient,
+  context: ShellContext,
+  { client, servers }: { readonly client: EnsembleClient; readonly servers: string | undefined },
   transfer: Transfer,
   subtree: Subtree,
 ): Promise<void> {
+  const { progress, remark, isSingle, isScript } = context;
   const { target, dryRun } = transfer;
   const call = { client, subtree, options: optionsOf(transfer) };
   const compare = () => compareSubtree({ ...call, onProgress: () => undefined });
@@ -46,10 +53,15 @@ export async function writeCopy(
     hasBegun ||= done > 0;
     showProgress(done, total);
   };
+  // On the shell's own servers, that path may be the original.
+  const advice = `'deleteall ${target}'${servers === undefined ? "" : ` on ${servers}`} removes it`;
+  const stopped = (): void => remark(`Stopped: the copy may be incomplete; ${advice}`);
+  const write = (): Promise<void> =>
+    stoppable(context, (signal) => importSubtree({ ...call, onProgress, signal }, plan));
   try {
-    await importSubtree({ ...call, onProgress }, plan);
+    await (isSingle || isScript ? withLastWords(stopped, write) : write());
   } catch (error) {
-    if (hasBegun) remark(`The copy is incomplete; 'deleteall ${target}' removes it`);
+    if (hasBegun) remark(`The copy is incomplete; ${advice}`);
     const cause = error instanceof SubtreeError ? error.cause : error;
     if (!(cause instanceof ZkError)) throw error;
     throw ZkError.withCode(cause.code, "copy to", { path: cause.path ?? target, cause });
