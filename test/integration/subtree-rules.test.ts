@@ -449,3 +449,15 @@ describe("a mirror's cost", () => {
     await soon(mirror.problems).toEqual(["conflict /app/n1"]);
   });
 });
+
+test("a tenant's mirror works with closeRoot once a superuser has followed its advice", async () => {
+  const [source, target] = [await Server.start(), await startTenant("closeRoot=true")];
+  await fill(source.admin, "/shop/app", 3);
+  const job = { source, target, root: "/shop/app", user: "shop" };
+  const error = String(await TOOLS.mirror(job).catch(String));
+  expect(error).toContain("a superuser if the target has closeRoot");
+  const command = error.replace(/.*ensemble shell /su, "").replace("TENANT", "shop");
+  await runInShell(() => target.connect("super"), command.replace("''", "").split(" "));
+  await TOOLS.mirror(job);
+  expect(await target.nodes("/shop/app")).toHaveLength(4);
+});

@@ -14,8 +14,17 @@ import { StoredState, ensureStatesPath, targetOf } from "./stored-state.ts";
 /** @throws MirrorError `usage` for an overlap; `state` for a lack of permission. */
 export async function prepareTarget(sides: Sides, origin: Origin): Promise<StoredState> {
   const { source, target } = sides;
+  await ensureStatesPath(target.client).catch((error: unknown) => {
+    if (!hasCode(error, "noAuth")) throw error;
+    const why = "it needs the CREATE permission on '/', or a superuser if the target has closeRoot";
+    const command = `ensemble shell create ${STATES_PATH} '' sasl:TENANT:cdr`;
+    const advice = `Have it created for the identity in --target-auth-file, as in: ${command}`;
+    throw new MirrorError(
+      "state",
+      `Cannot create '${STATES_PATH}' at the target: ${why}.\n${advice}`,
+    );
+  });
   try {
-    await ensureStatesPath(target.client);
     if (overlap(source.root, target.root) && (await isOneEnsemble(sides))) {
       const what = `Cannot mirror '${source.root}' into itself at '${target.root}'`;
       throw new MirrorError("usage", `${what}: expected another ensemble, or a separate subtree`);
@@ -27,7 +36,7 @@ export async function prepareTarget(sides: Sides, origin: Origin): Promise<Store
     return state;
   } catch (error) {
     if (!hasCode(error, "noAuth")) throw error;
-    const expected = "pass credentials with the CREATE permission in --target-auth-file";
+    const expected = "pass credentials with the permissions cdr on it in --target-auth-file";
     throw new MirrorError("state", `Cannot write '${STATES_PATH}' at the target: ${expected}`);
   }
 }
