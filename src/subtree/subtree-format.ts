@@ -6,7 +6,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import * as v from "valibot";
-import { escapeJson, findJsonExcess, formatCount } from "../base/index.ts";
+import { escapeJson, findJsonExcess, countOf, formatCount } from "../base/index.ts";
 import { formatHex, formatPerms, parsePerms, pathProblem, type Acl } from "../wire/index.ts";
 import { TIME, ZXID } from "./json-fields.ts";
 import { SubtreeError } from "./subtree-error.ts";
@@ -182,7 +182,7 @@ export class SubtreeParser {
       throw this.#truncated("it is empty: expected a subtree from 'ensemble export'");
     const count = this.#table.size;
     if (count < this.#expected) {
-      const found = `it has ${count} znodes, but its first line says ${this.#expected}`;
+      const found = `it has ${countOf(count, "znode")}, but its first line says ${this.#expected}`;
       const advice = "If you have removed lines, correct 'nodes' there";
       throw this.#truncated(`${found}: the file may be truncated. ${advice}`);
     }

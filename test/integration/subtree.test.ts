@@ -263,7 +263,7 @@ test("an exact export needs no temporary directory, which a signal would leave b
   vi.stubEnv("TMPDIR", path.join(folder, "me.auth"));
   onTestFinished(() => void vi.unstubAllEnvs());
   const exact = ["--exact", "--id", "9"];
-  expect(await done("export", "/exact", ...connection(), ...exact)).toContain("Exported 1 nodes");
+  expect(await done("export", "/exact", ...connection(), ...exact)).toContain("Exported 1 node ");
 });
 
 test("what the servers refuse is explained", async () => {

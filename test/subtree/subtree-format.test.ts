@@ -145,7 +145,7 @@ test.each<[string, (lines: string[]) => string[], string]>([
     ([first = ""]) => [first.replace('"format":1', '"format":2')],
     "'format' is 2",
   ],
-  ["a cut file", (lines) => lines.slice(0, 2), "it has 1 znodes, but its first line says 2"],
+  ["a cut file", (lines) => lines.slice(0, 2), "it has 1 znode, but its first line says 2"],
   ["a cut file with an added line", ([a = "", b = ""]) => [a, b, added], "it lacks '/app/a'"],
   ["a misspelt field", (lines) => edit(lines, '"acl"', '"acls"'), "line 3: 'acls' is unknown"],
   ["a node twice", ([a = "", b = ""]) => [a, b, b], "line 3: '/app' appears twice"],

@@ -1,4 +1,5 @@
 /** `ensemble export` and `ensemble backup export`: write a subtree as text. */
+import { countOf } from "../../base/index.ts";
 import {
   createBase,
   createScratchStore,
@@ -169,7 +170,7 @@ async function write(
   }
   const { nodes, ephemeralCount, isConsistent, hasKinds, zxid } = subtree;
   const left = ephemeralCount === 0 ? "" : `, without ${ephemeralCount} ephemeral`;
-  const remarks = [`Exported ${nodes.length} nodes at ${formatHex(zxid)}${left}`];
+  const remarks = [`Exported ${countOf(nodes.length, "node")} at ${formatHex(zxid)}${left}`];
   if (!isConsistent) remarks.push("warning: the export is not a consistent snapshot");
   if (!hasKinds) remarks.push(`warning: ${KINDS_UNKNOWN}. --exact keeps their types`);
   for (const remark of remarks) output.remark(remark);

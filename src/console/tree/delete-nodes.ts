@@ -1,6 +1,6 @@
 /** Deletes a subtree, provided that it is still as it was when the user agreed. */
 import { createHash } from "node:crypto";
-import { formatCount } from "../../base/index.ts";
+import { countOf, formatCount } from "../../base/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
 import { scanSubtree, type ScannedNode } from "../../recipes/index.ts";
 import { batchSteps } from "../../subtree/index.ts";
@@ -42,7 +42,7 @@ export async function deleteNodes(
     } catch (error) {
       const known = toConsoleError(error);
       if (known === null) throw error;
-      const progress = `${formatCount(deleted)} of ${formatCount(steps.length)} znodes`;
+      const progress = `${formatCount(deleted)} of ${countOf(steps.length, "znode")}`;
       const isChanged = known.code === "conflict" || known.code === "notFound";
       const reason = isChanged ? "The subtree has changed during the deletion" : known.message;
       const code = isChanged ? "conflict" : known.code;
