@@ -48,8 +48,8 @@ export async function compareSubtree(call: SubtreeImport): Promise<ImportPlan> {
     throw new SubtreeError("usage", "Cannot import into '/zookeeper': the path is reserved");
   }
   if (subtree.isPartial && options.deletesExtra) {
-    const problem =
-      "the source has only the znodes of one deletion, so all others would be deleted";
+    const reason = "it has only the znodes of one deletion, so all others would be lost";
+    const problem = `an undo cannot delete znodes: ${reason}`;
     const advice = ". Replace --delete-extra with --only-missing";
     throw new SubtreeError("usage", `Cannot import '${root}': ${problem}`, { advice });
   }

@@ -70,10 +70,6 @@ async function prepare(
   report: Report,
 ): Promise<{ subtree: SourceSubtree; options: ImportOptions }> {
   const { from, path, mode, counters } = request;
-  if (mode === "exact" && from.kind === "backup" && from.when.kind === "deletion") {
-    const reason = "it has only the deleted znodes, so all others would be lost";
-    throw new ConsoleError("badInput", `The undo of a deletion cannot delete znodes: ${reason}`);
-  }
   report(`Reading the ${from.kind}`);
   const subtree = await readSource(request, context);
   const options = {
