@@ -461,3 +461,14 @@ test("a tenant's mirror works with closeRoot once a superuser has followed its a
   await TOOLS.mirror(job);
   expect(await target.nodes("/shop/app")).toHaveLength(4);
 });
+
+test("a mirror counts the target's missing parents, and creates none if they do not fit", async () => {
+  const [source, target] = [await Server.start(), await startTenant("shop.znodes=6")];
+  await fill(source.admin, "/shop/a/b/app", 3);
+  const job = { source, target, root: "/shop/a/b/app", user: "shop" };
+  await expect(TOOLS.mirror(job)).rejects.toThrow("it needs 7 znodes");
+  expect(await target.nodes("/shop")).toHaveLength(1);
+  await source.admin.delete("/shop/a/b/app/n0");
+  await TOOLS.mirror(job);
+  expect(await target.nodes("/shop")).toHaveLength(6);
+});

@@ -23,14 +23,19 @@ interface Place {
 /**
  * Returns a leaf to copy after the counters have risen, if they need its room.
  *
+ * @param parents the znodes to create above the target.
  * @throws MirrorError `conflict`
  */
-export async function checkRoom(source: Side, parts: CopierParts): Promise<string | null> {
+export async function checkRoom(
+  source: Side,
+  parts: CopierParts,
+  parents: readonly string[],
+): Promise<string | null> {
   const { target, options, status } = parts;
   if (!options.isOnce && status.progress().caughtUpMs !== null) return null;
   const estimate = new Estimate(source, parts);
   try {
-    return (await checkResult(target, estimate.growth())) ? estimate.largestLeaf : null;
+    return (await checkResult(target, estimate.growth(parents))) ? estimate.largestLeaf : null;
   } catch (cause) {
     if (!(cause instanceof SubtreeError)) throw cause;
     throw new MirrorError("conflict", cause.message, { cause });
@@ -51,7 +56,8 @@ class Estimate {
     this.#parts = parts;
   }
 
-  async *growth(): AsyncGenerator<Growth[]> {
+  async *growth(parents: readonly string[]): AsyncGenerator<Growth[]> {
+    yield parents.map((path) => ({ path, znodes: 1, bytes: 0 }));
     const root: Place = { subpath: "", mayExist: true };
     const walk = walkSubtree([root], (place) => this.#visit(place), { order: "depthFirst" });
     while ((await walk.next()).done !== true) {

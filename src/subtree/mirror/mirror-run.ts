@@ -5,8 +5,8 @@
 import { setMaxListeners } from "node:events";
 import { messageOf } from "../../base/index.ts";
 import { hasCode, type ChangeSet, type WatchEventType, type Watcher } from "../../client/index.ts";
-import { Lock, pauseBeforeRetry, unlessAborted, type Hold } from "../../recipes/index.ts";
-import { parentPath } from "../../wire/index.ts";
+import { Lock, orNull, pauseBeforeRetry, unlessAborted, type Hold } from "../../recipes/index.ts";
+import { openAcl } from "../../wire/index.ts";
 import { Target } from "../rules/index.ts";
 import { subpathIn } from "../subtree-format.ts";
 import { checkRoom } from "./check-room.ts";
@@ -17,7 +17,7 @@ import type { MirrorOptions, Sides } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
 import { checkOrigin, readOrigin } from "./origin.ts";
 import { PairReader } from "./pair-reader.ts";
-import { ensurePath, prepareTarget } from "./prepare-target.ts";
+import { missingParents, prepareTarget } from "./prepare-target.ts";
 import { QuietCheck } from "./quiet-check.ts";
 import { Replay } from "./replay.ts";
 import { refuseReverseMirror } from "./reverse-mirror.ts";
@@ -97,7 +97,6 @@ export class MirrorRun {
     const quiet = new QuietCheck(source, parts, copier);
     const [progress] = await Promise.all([
       state.read("progress"),
-      ensurePath(target.client, parentPath(target.root), reader),
       this.#watch("source", (subpath, type) => {
         if (changes !== null) return;
         quiet.note(subpath, type);
@@ -207,8 +206,14 @@ export class MirrorRun {
   }
 
   async #copyAll(parts: CopierParts, copier: Copier): Promise<void> {
-    const { reader } = parts;
-    const lastLeaf = (reader.postponed = await checkRoom(this.#sides.source, parts));
+    const { reader, target, ending } = parts;
+    const parents = await missingParents(target);
+    const lastLeaf = (reader.postponed = await checkRoom(this.#sides.source, parts, parents));
+    for (const path of parents) {
+      await reader.storedAcls([{ path, acl: openAcl }]);
+      ending.signal.throwIfAborted();
+      await orNull(target.client.create(path, ""), "nodeExists");
+    }
     await new Scan(parts, copier, "first").run();
     copier.begin();
     if (lastLeaf === null) return;

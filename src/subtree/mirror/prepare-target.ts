@@ -1,13 +1,12 @@
 /** Prepares a target, and rejects one that overlaps its source or another mirror's target. */
 import { randomUUID } from "node:crypto";
-import { hasCode, type EnsembleClient } from "../../client/index.ts";
-import { childrenOf, orNull } from "../../recipes/index.ts";
-import { openAcl, parentPath } from "../../wire/index.ts";
+import { hasCode } from "../../client/index.ts";
+import { childrenOf } from "../../recipes/index.ts";
+import { parentPath } from "../../wire/index.ts";
 import { hasNode } from "../read-subtree.ts";
 import { overlap } from "../subtree-format.ts";
 import { MirrorError } from "./mirror-error.ts";
 import type { Side, Sides } from "./mirror-options.ts";
-import type { PairReader } from "./pair-reader.ts";
 import { STATES_PATH, type Origin } from "./state-format.ts";
 import { StoredState, ensureStatesPath, targetOf } from "./stored-state.ts";
 
@@ -41,16 +40,13 @@ export async function prepareTarget(sides: Sides, origin: Origin): Promise<Store
   }
 }
 
-/** Creates an empty node and its parents, unless it exists. */
-export async function ensurePath(
-  client: EnsembleClient,
-  path: string,
-  reader: PairReader,
-): Promise<void> {
-  if (await hasNode(client, path)) return;
-  await ensurePath(client, parentPath(path), reader);
-  await reader.storedAcls([{ path, acl: openAcl }]);
-  await orNull(client.create(path, ""), "nodeExists");
+/** Returns the missing znodes above the target, parents first. */
+export async function missingParents({ client, root }: Side): Promise<string[]> {
+  const paths: string[] = [];
+  for (let path = parentPath(root); !(await hasNode(client, path)); path = parentPath(path)) {
+    paths.unshift(path);
+  }
+  return paths;
 }
 
 /** Addresses prove nothing, so this writes a node at the target and looks for it at the source. */
