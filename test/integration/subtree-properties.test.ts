@@ -188,6 +188,7 @@ async function expectCopied(trial: Trial, job: Job, { isLatest }: { isLatest: bo
   expect(copies.map(({ subpath }) => subpath)).toEqual(result.map(({ subpath }) => subpath).sort());
   const copyAt = (subpath: string) => copies.find((copy) => copy.subpath === subpath)!;
   expect(copyAt("/x").data).toEqual(copyAt("/y").data);
+  expect(copies.filter(({ acl }) => acl.some(({ perms }) => perms === 0))).toEqual([]);
   for (const { subpath, data, acl, kind, counter } of originals) {
     const copy = copyAt(subpath);
     if (isLatest || !TWINS.includes(subpath)) expect(String(copy.data), subpath).toBe(String(data));
