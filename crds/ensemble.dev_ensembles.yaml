@@ -2234,6 +2234,17 @@ spec:
                   description: >-
                     The default image in effect. It differs from the operator's until an upgrade
                     starts.
+                formerImages:
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 512
+                    description: An image.
+                  maxItems: 10
+                  description: >-
+                    The default images before the one in effect, oldest first. A return to one is a
+                    rollback.
+                  x-kubernetes-list-type: atomic
                 upgrade:
                   type: object
                   properties:
@@ -2247,6 +2258,7 @@ spec:
                         - Hibernated
                         - Halted
                         - AwaitsWindow
+                        - AwaitsSoak
                         - AwaitsSpec
                         - AwaitsQuorum
                         - AwaitsTurn
@@ -2263,12 +2275,16 @@ spec:
                     notBefore:
                       type: string
                       maxLength: 64
-                      description: When the window that it waits for opens.
+                      description: When the window that it waits for opens, or the soak ends.
                       format: date-time
                     from:
                       type: string
                       maxLength: 512
                       description: The default image before; present once the upgrade has started.
+                    reverts:
+                      type: string
+                      maxLength: 512
+                      description: The default image that it leaves, if it is a rollback that has started.
                     wasHealthy:
                       type: boolean
                       description: Whether the ensemble was healthy at the start. Only then do others wait.
@@ -2281,6 +2297,16 @@ spec:
                     - to
                     - reason
                   description: The latest upgrade to a default image of the operator.
+                health:
+                  enum:
+                    - Healthy
+                    - Serving
+                    - Unavailable
+                  type: string
+                  description: >-
+                    Healthy if all members serve, without a fault or a stall. Serving if only a
+                    quorum is known to. Otherwise Unavailable. It decides the ensemble's place in an
+                    upgrade.
                 volumeSizes:
                   type: object
                   properties:

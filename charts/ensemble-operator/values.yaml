@@ -21,6 +21,8 @@ upgrades:
   # A new image reaches one Ensemble first, and then so many at a time. A failure halts the rest.
   # With 0, all get it at once.
   maxConcurrent: 3
+  # How long a wave must serve with a new image before the next one starts. Rollbacks do not wait.
+  soakSeconds: 0
 
 crds:
   # Install and upgrade the CRDs. Only one release in a cluster can own them.

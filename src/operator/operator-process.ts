@@ -51,6 +51,8 @@ export interface OperatorProcessOptions {
   readonly image: string;
   /** How many ensembles may get a new image at a time; 0 for all at once. */
   readonly maxConcurrentUpgrades: number;
+  /** How long a wave must serve with a new image before the next one starts. */
+  readonly upgradeSoakSeconds: number;
   /** The name of the pod or machine. */
   readonly host: string;
   readonly members: MemberAccess;

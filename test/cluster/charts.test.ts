@@ -238,6 +238,16 @@ describe("The charts", () => {
       expect(await flagWith("--set", "upgrades.maxConcurrent=10")).toBe("10");
     });
 
+    test("passes upgrades.soakSeconds only if it is set", async () => {
+      const flagWith = async (...options: readonly string[]) => {
+        const text = JSON.stringify(await render("ensemble-operator", ...options));
+        return /--upgrade-soak-seconds=([^"]*)/u.exec(text)?.[1];
+      };
+      expect(await flagWith()).toBeUndefined();
+      expect(await flagWith("--set", "upgrades=null")).toBeUndefined();
+      expect(await flagWith("--set-json", "upgrades.soakSeconds=2592000")).toBe("2592000");
+    });
+
     test("names the namespaces of other consoles, and only those", async () => {
       const flagsWith = async (...options: readonly string[]) =>
         JSON.stringify(await render("ensemble-operator", ...options)).match(/--console-n[^"]*/gu);

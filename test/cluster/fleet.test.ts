@@ -12,7 +12,7 @@ import { helmUpgrade, prepareRelease } from "./support/helm.ts";
 import { buildImage } from "./support/images.ts";
 import { apply, get, kubectl, must } from "./support/kubectl.ts";
 import { UnderLoad } from "./support/under-load.ts";
-import { VERSION } from "./support/versions.ts";
+import { NEXT_VERSION, VERSION } from "./support/versions.ts";
 
 const NAMESPACE = "fleet";
 const PATIENCE_MS = 12 * 60_000;
@@ -132,3 +132,25 @@ test(
     expect(await load.finish()).toEqual([]);
   },
 );
+
+test("a wave soaks, and a rollback waits for no window", { timeout: PATIENCE_MS }, async () => {
+  const [early, late, ...others] = fleet as [EnsembleOnCluster, EnsembleOnCluster];
+  const patch = ({ name }: EnsembleOnCluster, spec: object) =>
+    kubectl(`patch ensemble ${name} -n ${NAMESPACE} --type=merge -p ${JSON.stringify({ spec })}`);
+  const whenVersion = async (version: string) => {
+    const runs = async () => (await early.observe()).status?.version === version;
+    await eventually(`${early.name} runs ${version}`, runs);
+    return early.whenReason("Upgraded", "Upgraded");
+  };
+  for (const one of others) await patch(one, { paused: true });
+  await patch(late, { upgrades: { wave: 1 } });
+  await helmUpgrade(".", "--set", `image.tag=${NEXT_VERSION},upgrades.soakSeconds=3600`);
+  await whenVersion(NEXT_VERSION);
+  await late.whenReason("Upgraded", "AwaitsSoak");
+
+  const window = { schedule: "@yearly", minutes: 1 };
+  await patch(early, { upgrades: { wave: 2, window } });
+  await must("helm", ["rollback", "ensemble-operator", "-n", OPERATOR_NAMESPACE, "--wait"]);
+  expect(await whenVersion(VERSION)).toContain("The rollback to");
+  expect((await late.observe()).status?.version).toBe(VERSION);
+});

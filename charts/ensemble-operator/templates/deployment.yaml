@@ -58,6 +58,9 @@ spec:
         {{- if ne $upgrades 3 }}
         - --max-concurrent-upgrades={{ $upgrades }}
         {{- end }}
+        {{- with dig "soakSeconds" 0 (default dict .Values.upgrades) | int }}
+        - --upgrade-soak-seconds={{ . }}
+        {{- end }}
         {{- range .Values.watchNamespaces }}
         - --namespace={{ . }}
         {{- end }}

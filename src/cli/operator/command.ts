@@ -10,6 +10,7 @@ import { portArgument, readCount } from "../shared/option-values.ts";
 import { addKubeconfigOptions } from "../kubectl/define-command.ts";
 
 const PORT_DEFAULT = 8080;
+const SOAK_SECONDS_MAX = 30 * 86_400;
 
 /** Adds the command to `program`. */
 export function registerOperator(program: Command, deps: OperatorDeps): void {
@@ -32,6 +33,12 @@ export function registerOperator(program: Command, deps: OperatorDeps): void {
       "Ensembles that get a new image at a time, after the first; 0 upgrades all at once",
       (text) => readCount("--max-concurrent-upgrades", text),
       3,
+    )
+    .option(
+      "--upgrade-soak-seconds <seconds>",
+      "how long a wave must serve with a new image before the next one starts",
+      parseSoakSeconds,
+      0,
     )
     .option("--no-leader-elect", "skip leader election; only with a single operator")
     .option(
@@ -70,6 +77,11 @@ export function registerOperator(program: Command, deps: OperatorDeps): void {
 function addNamespace(name: string, others: readonly string[]): string[] {
   if (/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/u.test(name)) return [...others, name];
   throw new InvalidArgumentError("Expected a name of lower-case letters, digits and '-'.");
+}
+
+function parseSoakSeconds(text: string): number {
+  if (/^\d+$/u.test(text) && Number(text) <= SOAK_SECONDS_MAX) return Number(text);
+  throw new InvalidArgumentError(`Expected seconds, 0 to ${SOAK_SECONDS_MAX} (30 days).`);
 }
 
 function parseLeaseName(text: string): string {

@@ -19,6 +19,7 @@ export interface OperatorDeps extends Pick<ServeDeps, "createLogger" | "onStopSi
 export interface OperatorFlags extends Omit<ClusterFlags, "namespace"> {
   readonly image: string;
   readonly maxConcurrentUpgrades: number;
+  readonly upgradeSoakSeconds: number;
   readonly namespace: readonly string[];
   readonly consoleNamespace: readonly string[];
   readonly leaderElect: boolean;

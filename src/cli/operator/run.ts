@@ -23,6 +23,7 @@ export async function runOperator(flags: OperatorFlags, deps: OperatorDeps): Pro
     metricsPort: flags.metricsPort,
     image: flags.image,
     maxConcurrentUpgrades: flags.maxConcurrentUpgrades,
+    upgradeSoakSeconds: flags.upgradeSoakSeconds,
     host: deps.host,
     random: { next: Math.random },
     logger,

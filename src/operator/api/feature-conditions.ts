@@ -68,6 +68,10 @@ export const FEATURE_CONDITIONS = {
       Upgraded: { status: "True", meaning: "The upgrade is complete." },
       AwaitsTurn: { status: "False", meaning: "Other ensembles are upgraded first." },
       AwaitsWindow: { status: "False", meaning: "`spec.upgrades.window` is closed." },
+      AwaitsSoak: {
+        status: "False",
+        meaning: "An earlier wave has not yet served for the chart's `upgrades.soakSeconds`.",
+      },
       AwaitsSpec: {
         status: "False",
         meaning: "A change of `spec.upgrades` or `spec.version` is not accepted.",

@@ -7,7 +7,7 @@ import * as v from "valibot";
 import { CONDITIONS, type Condition } from "./conditions.ts";
 import { RECOVERY_STATUS, STAGING_STATUS } from "./recovery-schema.ts";
 import { TLS_STATUS } from "./tls-schema.ts";
-import { UPGRADE_STATUS } from "./upgrades-schema.ts";
+import { FORMER_IMAGES, UPGRADE_STATUS } from "./upgrades-schema.ts";
 import { QUANTITY_LENGTH_MAX } from "./storage-schema.ts";
 import {
   required,
@@ -183,7 +183,13 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   defaultImage: line(
     "The default image in effect. It differs from the operator's until an upgrade starts.",
   ),
+  formerImages: FORMER_IMAGES,
   upgrade: UPGRADE_STATUS,
+  health: enumOf(
+    "Healthy if all members serve, without a fault or a stall. Serving if only a quorum is known " +
+      "to. Otherwise Unavailable. It decides the ensemble's place in an upgrade.",
+    ["Healthy", "Serving", "Unavailable"],
+  ),
   volumeSizes: open("The largest volumes of the members. The spec cannot ask for less.", {
     data: line("Size of the largest data volume.", QUANTITY_LENGTH_MAX),
     log: line("Size of the largest log volume.", QUANTITY_LENGTH_MAX),

@@ -1,6 +1,6 @@
 /** The schemas of `spec.upgrades` and `status.upgrade`: when a new default image arrives. */
 import { enumOf, flag, intRange, line, open, required, strictObject } from "./fields.ts";
-import { text, time, type Value } from "./fields.ts";
+import { optionalList, text, time, type Value } from "./fields.ts";
 
 const WINDOW = strictObject("When an upgrade may start. One that has started continues.", {
   schedule: required(text("Cron schedule at which the window opens, such as '0 2 * * 6'.", 100)),
@@ -23,21 +23,32 @@ export const UPGRADE_STATUS = open("The latest upgrade to a default image of the
   reason: required(
     enumOf("Its state, as in the condition Upgraded.", [
       ...(["Paused", "Hibernated", "Halted", "AwaitsWindow"] as const),
-      ...(["AwaitsSpec", "AwaitsQuorum", "AwaitsTurn"] as const),
+      ...(["AwaitsSoak", "AwaitsSpec", "AwaitsQuorum", "AwaitsTurn"] as const),
       ...(["Upgrading", "UpgradeFailed", "UpgradeStuck", "Upgraded"] as const),
     ]),
   ),
   waitsFor: line("The Ensemble (namespace/name) that it waits for."),
-  notBefore: time("When the window that it waits for opens."),
+  notBefore: time("When the window that it waits for opens, or the soak ends."),
   from: line("The default image before; present once the upgrade has started."),
+  reverts: line("The default image that it leaves, if it is a rollback that has started."),
   wasHealthy: flag("Whether the ensemble was healthy at the start. Only then do others wait."),
   readyTime: time("Since when all members have served with the new image."),
 });
+
+export const FORMER_IMAGES_MAX = 10;
+
+/** `status.formerImages` */
+export const FORMER_IMAGES = optionalList(
+  "The default images before the one in effect, oldest first. A return to one is a rollback.",
+  line("An image."),
+  FORMER_IMAGES_MAX,
+);
 
 export type UpgradeStatus = Value<typeof UPGRADE_STATUS>;
 
 /** The fields of the status that record an ensemble's place in an upgrade. */
 export interface UpgradeRecord {
   readonly defaultImage: string;
+  readonly formerImages?: readonly string[];
   readonly upgrade?: UpgradeStatus;
 }

@@ -5,14 +5,21 @@
  *
  * 1. One ensemble goes first. Once an upgrade is complete, `maxConcurrent` run at a time.
  * 2. A failed upgrade halts all that have not started.
- * 3. Lower waves go first. A window holds back its own ensemble, and so the later waves.
+ * 3. Lower waves go first, and then soak. A window holds back its own ensemble, and so the later
+ *    waves.
  * 4. An unhealthy ensemble goes last, and no healthy one waits for it. Nobody waits for one that is
  *    paused, hibernated or pinned.
  * 5. A rollback or a corrected image reaches a failed upgrade at once, and so an ensemble whose
  *    failing pods leave it without a quorum. Any other waits for its quorum, because all pods that
  *    start meanwhile would get the image.
+ * 6. A rollback waits for no window, wave or quorum. Rules 1 and 2 hold: the former image may be
+ *    gone from its registry.
  */
+import { FORMER_IMAGES_MAX } from "../api/upgrades-schema.ts";
 import type { UpgradeRecord, UpgradeStatus } from "../api/upgrades-schema.ts";
+
+/** Rollbacks are a wave of their own, before all others. */
+const ROLLBACK_WAVE = Number.MIN_SAFE_INTEGER;
 
 /** What the decision needs to know about an ensemble. */
 export interface FleetEntry {
@@ -20,6 +27,8 @@ export interface FleetEntry {
   readonly key: string;
   /** The default image that its pods are built with. */
   readonly defaultImage: string;
+  /** See `status.formerImages`. */
+  readonly formerImages: readonly string[];
   readonly upgrade: UpgradeStatus | undefined;
   /** Whether the spec alone determines the members' image. Its archivers still follow. */
   readonly isPinned: boolean;
@@ -32,6 +41,8 @@ export interface FleetEntry {
   readonly wave: number;
   /** When its window opens next (RFC 3339); null if it is open, or there is none. */
   readonly opensAt: string | null;
+  /** Until when later waves wait after its complete upgrade (RFC 3339); null if they do not. */
+  readonly soaksUntil: string | null;
 }
 
 export interface FleetPolicy {
@@ -57,14 +68,39 @@ export function decideUpgrade(
   fleet: readonly FleetEntry[],
   policy: FleetPolicy,
 ): Wait | "start" | "continue" {
+  const others = fleet.filter(({ key }) => key !== own.key);
+  const reverted = findReverted([own, ...others], policy.image);
+  const place = (one: FleetEntry): FleetEntry =>
+    reverted.has(one.defaultImage) ? { ...one, wave: ROLLBACK_WAVE, opensAt: null } : one;
+  return decideTurn(place(own), others.map(place), policy);
+}
+
+/**
+ * Returns the images from which a change to `image` is a rollback. The whole fleet tells, because
+ * an ensemble that was created since has never had `image`.
+ */
+function findReverted(fleet: readonly FleetEntry[], image: string): Set<string> {
+  const later = fleet.flatMap(({ formerImages, defaultImage, upgrade }) => {
+    const index = formerImages.indexOf(image);
+    if (index >= 0) return [...formerImages.slice(index), defaultImage];
+    return (upgrade?.to === image && upgrade.reverts) || [];
+  });
+  return new Set(later.filter((one) => one !== image));
+}
+
+function decideTurn(
+  own: FleetEntry,
+  others: readonly FleetEntry[],
+  policy: FleetPolicy,
+): Wait | "start" | "continue" {
   const { upgrade } = own;
   const isLimited = policy.maxConcurrent > 0;
-  const others = fleet.filter(({ key }) => key !== own.key);
+  const isRollback = own.wave === ROLLBACK_WAVE;
   if (own.isPinned) return (isLimited && awaitProof(others, policy)) || "start";
   const hasStarted = isUnderWay(upgrade);
   if (hasStarted) {
     const needsRepair = upgrade.reason === "UpgradeFailed" || upgrade.from === policy.image;
-    if (needsRepair || !isLimited) return "start";
+    if (needsRepair || isRollback || !isLimited) return "start";
     if (upgrade.wasHealthy === true || own.isHealthy) return "continue";
   }
   if (own.rest !== null && (isLimited || own.opensAt !== null || own.rest === "AwaitsSpec"))
@@ -74,17 +110,37 @@ export function decideUpgrade(
   if (own.quorum === "lostToFailingPods") return "start";
   if (own.opensAt !== null && !hasStarted)
     return { reason: "AwaitsWindow", notBefore: own.opensAt };
-  if (own.quorum === "absent" && isLimited) return { reason: "AwaitsQuorum" };
-  const earlier = others.filter((one) => one.wave < own.wave && isAwaited(one, policy));
-  return after(earlier) ?? (isLimited ? awaitSlot(own, others, policy) : null) ?? "start";
+  if (own.quorum === "absent" && isLimited && !isRollback) return { reason: "AwaitsQuorum" };
+  const earlier = others.filter(({ wave }) => wave < own.wave);
+  return (
+    after(earlier.filter((one) => isAwaited(one, policy))) ??
+    awaitSoak(earlier, policy) ??
+    (isLimited ? awaitSlot(own, others, policy) : null) ??
+    "start"
+  );
 }
 
 /** The repair of an upgrade keeps its place, so that others go on waiting for it. */
-export function recordStart(own: FleetEntry, to: string): UpgradeRecord {
+export function recordStart(
+  own: FleetEntry,
+  fleet: readonly FleetEntry[],
+  to: string,
+): UpgradeRecord {
   if (own.isPinned) return { defaultImage: to };
   const before = isUnderWay(own.upgrade) ? own.upgrade : undefined;
   const { from = own.defaultImage, wasHealthy = own.isHealthy } = before ?? {};
-  return { defaultImage: to, upgrade: { to, reason: "Upgrading", from, wasHealthy } };
+  const upgrade = { to, reason: "Upgrading", from, wasHealthy } as const;
+  const { defaultImage, formerImages } = own;
+  if (findReverted([own, ...fleet], to).has(defaultImage)) {
+    // The image that is left is forgotten, so a second attempt with it is an ordinary upgrade.
+    const index = formerImages.indexOf(to);
+    const kept = index < 0 ? formerImages : formerImages.slice(0, index);
+    return { defaultImage: to, formerImages: kept, upgrade: { ...upgrade, reverts: defaultImage } };
+  }
+  // Nor is it a rollback to return to an image whose upgrade was never complete.
+  const isUnproven = before !== undefined && before.reverts === undefined;
+  const all = new Set(isUnproven ? formerImages : [...formerImages, defaultImage]);
+  return { defaultImage: to, formerImages: [...all].slice(-FORMER_IMAGES_MAX), upgrade };
 }
 
 function findHalt(others: readonly FleetEntry[]): Wait | null {
@@ -98,6 +154,14 @@ function awaitProof(others: readonly FleetEntry[], policy: FleetPolicy) {
   return findHalt(others) ?? (isProven(others, policy) ? null : after(provers));
 }
 
+/** Names the soak that ends last. */
+function awaitSoak(earlier: readonly FleetEntry[], { image }: FleetPolicy): Wait | null {
+  const soaking = earlier.filter((one) => isActive(one) && one.upgrade?.to === image);
+  const ends = soaking.flatMap(({ soaksUntil }) => soaksUntil ?? []);
+  const notBefore = ends.sort().at(-1);
+  return notBefore === undefined ? null : { reason: "AwaitsSoak", notBefore };
+}
+
 function awaitSlot(own: FleetEntry, others: readonly FleetEntry[], policy: FleetPolicy) {
   const hasProof = isProven(others, policy);
   const running = others.filter((one) => {
@@ -106,12 +170,13 @@ function awaitSlot(own: FleetEntry, others: readonly FleetEntry[], policy: Fleet
     const isGivenUp = to !== policy.image || (hasProof && reason === "UpgradeStuck");
     return one.upgrade.wasHealthy === true || (!own.isHealthy && !isGivenUp);
   });
+  const awaitsAll = !hasProof && own.wave !== ROLLBACK_WAVE;
   // The order is total, so two operators that read the same statuses choose the same ensembles.
   const ahead = others.filter(
     (one) =>
       isQueued(one, policy) &&
       one.opensAt === null &&
-      (own.isHealthy ? compare(one, own) < 0 : one.wave <= own.wave || !hasProof),
+      (own.isHealthy ? compare(one, own) < 0 : one.wave <= own.wave || awaitsAll),
   );
   const isFree = running.length + ahead.length < (hasProof ? policy.maxConcurrent : 1);
   return isFree ? null : (after(running) ?? after(ahead));

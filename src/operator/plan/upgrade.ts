@@ -8,9 +8,9 @@ import { isBootstrapping } from "./record.ts";
 import { outdatedMembers } from "./roll.ts";
 
 /** An upgrade is complete once all members have served for so long: a bad one may crash late. */
-const SOAK_SECONDS = 30;
+const STABLE_SECONDS = 30;
 
-/** A member that keeps crashing this soon after an upgrade makes it fail after all. */
+/** A member that keeps crashing this soon after an upgrade, or in its soak, fails it after all. */
 const RELAPSE_SECONDS = 3600;
 
 /**
@@ -28,6 +28,8 @@ export interface UpgradeSigns {
   readonly degraded: ConditionFact<"Degraded">["reason"];
   /** Whether the progress deadline has passed, or Kubernetes has rejected a step. */
   readonly isStalled: boolean;
+  /** How long a wave must serve with a new image before the next one starts. */
+  readonly soakSeconds: number;
   /** The current time (RFC 3339). */
   readonly now: string;
 }
@@ -40,22 +42,39 @@ const HARMLESS: readonly string[] = ["AsExpected", "Starting", "MemberUnavailabl
  * complete, because a crashing member looks well between two crashes.
  */
 export function followUpgrade(before: UpgradeStatus, signs: UpgradeSigns): UpgradeStatus {
-  const { view, degraded, isStalled, now } = signs;
+  const { view, degraded, isStalled, soakSeconds, now } = signs;
   const { readyTime = now, ...rest } = before;
   const since = isFuture(Date.parse(readyTime), Date.parse(now)) ? now : readyTime;
   const seconds = (Date.parse(now) - Date.parse(since)) / 1000;
   const counts = before.wasHealthy === true;
   if (before.reason === "Upgraded") {
-    const hasRelapsed = counts && isCrashing(view) && seconds < RELAPSE_SECONDS;
-    return hasRelapsed ? { ...rest, reason: "UpgradeFailed" } : before;
+    const isWatched = counts && seconds < Math.max(RELAPSE_SECONDS, soakSeconds);
+    if (isWatched && isCrashing(view)) return { ...rest, reason: "UpgradeFailed" };
+    return { ...rest, readyTime: since };
   }
   const isRestarting = degraded === "QuorumLost" && isPlannedOutage(view);
   const isBroken = !HARMLESS.includes(degraded) && !isRestarting && !isBeingRepaired(view);
   if (counts && isBroken) return { ...rest, reason: "UpgradeFailed" };
   if (isRolledOut(view)) {
-    return { ...rest, readyTime: since, ...(seconds >= SOAK_SECONDS && { reason: "Upgraded" }) };
+    return { ...rest, readyTime: since, ...(seconds >= STABLE_SECONDS && { reason: "Upgraded" }) };
   }
   return isStalled ? { ...rest, reason: counts ? "UpgradeFailed" : "UpgradeStuck" } : rest;
+}
+
+/** Returns `FleetEntry.soaksUntil`. Nobody waits for an ensemble that was unhealthy before. */
+export function findSoakEnd(
+  upgrade: UpgradeStatus | undefined,
+  soakSeconds: number,
+  nowMs: number,
+): string | null {
+  if (upgrade?.reason !== "Upgraded" || upgrade.wasHealthy !== true) return null;
+  const endMs = Date.parse(upgrade.readyTime ?? "") + soakSeconds * 1000;
+  return endMs > nowMs && soakSeconds > STABLE_SECONDS ? formatTime(endMs) : null;
+}
+
+/** Returns RFC 3339, without a fraction of zero. */
+export function formatTime(timeMs: number): string {
+  return new Date(timeMs).toISOString().replace(".000Z", "Z");
 }
 
 /** Whether a member's own container keeps crashing. Other containers do not run the image. */
@@ -89,6 +108,7 @@ export function describeUpgrade(upgrade: UpgradeStatus): ConditionFact<"Upgraded
     Hibernated: "waits, because the ensemble is hibernated",
     Halted: `is halted, because that of ${waitsFor} has failed`,
     AwaitsWindow: `waits for the window at ${notBefore}`,
+    AwaitsSoak: `waits until ${notBefore}, while the earlier waves soak`,
     AwaitsSpec: "waits, because a change of spec.upgrades or spec.version is not accepted",
     AwaitsQuorum: "waits until the ensemble has a quorum",
     AwaitsTurn: waitsFor === "" ? "is about to start" : `waits for that of ${waitsFor}`,
@@ -97,5 +117,6 @@ export function describeUpgrade(upgrade: UpgradeStatus): ConditionFact<"Upgraded
     UpgradeStuck: "makes no progress; the ensemble was unhealthy before",
     Upgraded: "is complete",
   }[reason];
-  return { reason, message: `The upgrade to ${to} ${rest}` };
+  const what = upgrade.reverts === undefined ? "upgrade" : "rollback";
+  return { reason, message: `The ${what} to ${to} ${rest}` };
 }

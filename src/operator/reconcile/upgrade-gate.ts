@@ -7,7 +7,6 @@ import { isDeepStrictEqual } from "node:util";
 import { Schedule } from "../../backup/index.ts";
 import { KubeError, keyOf, type KubeClient, type KubeObject } from "../../kube/index.ts";
 import type { Timers } from "../../system/index.ts";
-import type { ConditionType } from "../api/conditions.ts";
 import { withAcceptedSpec, type Ensemble } from "../api/index.ts";
 import type { UpgradeRecord } from "../api/upgrades-schema.ts";
 import { isOldImage } from "../image-tags.ts";
@@ -17,8 +16,9 @@ import { ENSEMBLE } from "../objects/resources.ts";
 import { OperatorError } from "../operator-error.ts";
 import { decideUpgrade, isUnderWay, recordStart } from "../plan/fleet.ts";
 import type { FleetEntry, FleetPolicy } from "../plan/fleet.ts";
+import { healthOf } from "../plan/health.ts";
 import { hasOldMembers } from "../plan/old-releases.ts";
-import { defaultImageOf } from "../plan/upgrade.ts";
+import { defaultImageOf, findSoakEnd, formatTime } from "../plan/upgrade.ts";
 import { resolveImage } from "./children/desired-children.ts";
 import type { Observation } from "./observe/observe.ts";
 import { SpecGate } from "./spec-gate.ts";
@@ -38,6 +38,8 @@ export interface UpgradeGateOptions {
   readonly defaultImage: string;
   /** See `FleetPolicy`. */
   readonly maxConcurrentUpgrades: number;
+  /** How long a wave must serve with a new image before the next one starts. */
+  readonly upgradeSoakSeconds: number;
 }
 
 export class UpgradeGate {
@@ -66,26 +68,27 @@ export class UpgradeGate {
       isBeingDeleted(object) ||
       rejection?.allowsOnlyRepairs === true
     ) {
-      const { upgrade } = ensemble.status ?? {};
-      const record = { defaultImage: defaultImageOf(ensemble, to), ...(upgrade && { upgrade }) };
-      return { record, mayStart: false };
+      const { upgrade, formerImages = [] } = ensemble.status ?? {};
+      const images = { defaultImage: defaultImageOf(ensemble, to), formerImages };
+      return { record: { ...images, ...(upgrade && { upgrade }) }, mayStart: false };
     }
     const own = this.#entryOf(ensemble, object);
-    const { defaultImage, upgrade } = own;
+    const { defaultImage, formerImages, upgrade } = own;
+    const images = { defaultImage, formerImages };
     // The pin has ended the upgrade. Neither the archiver nor an unpinned member keeps its image.
     if (own.isPinned && isUnderWay(upgrade))
       return { record: { defaultImage: upgrade.from ?? defaultImage }, mayStart: false };
     const started = upgrade?.from !== undefined && !own.isPinned ? { upgrade } : {};
-    if (defaultImage === to) return { record: { defaultImage, ...started }, mayStart: false };
+    if (defaultImage === to) return { record: { ...images, ...started }, mayStart: false };
     const turn = decideUpgrade(own, await this.#read(this.#options.ensembles()), this.#policy);
     const wait = typeof turn === "string" ? ({ reason: "AwaitsTurn" } as const) : turn;
     const shown = own.isPinned || isUnderWay(upgrade) ? started : { upgrade: { to, ...wait } };
-    return { record: { defaultImage, ...shown }, mayStart: turn === "start" };
+    return { record: { ...images, ...shown }, mayStart: turn === "start" };
   }
 
   /** Whether the maintenance window is open, and no upgrade waits or is under way. */
   mayRestart(ensemble: Ensemble): boolean {
-    const isUpgraded = (reasonOf(ensemble, "Upgraded") ?? "Upgraded") === "Upgraded";
+    const isUpgraded = (ensemble.status?.upgrade?.reason ?? "Upgraded") === "Upgraded";
     return isUpgraded && this.#findOpening(ensemble.spec) === null;
   }
 
@@ -106,7 +109,7 @@ export class UpgradeGate {
       const own = object && fleet.find(({ key }) => key === keyOf(object.metadata));
       if (object === undefined || own === undefined || own.defaultImage === to) return false;
       if (decideUpgrade(own, fleet, this.#policy) !== "start") return false;
-      await write(object, recordStart(own, to));
+      await write(object, recordStart(own, fleet, to));
       return true;
     });
     this.#lastStart = result.catch(() => undefined);
@@ -134,7 +137,7 @@ export class UpgradeGate {
     for (const object of objects) {
       if (isBeingDeleted(object) || (await this.#options.others.find(object)) !== null) continue;
       const ensemble = this.#parse(object);
-      if (ensemble === null || reasonOf(ensemble, "Stalled") === "ReleaseUnsupported") continue;
+      if (ensemble === null || recordsOldMembers(ensemble.status)) continue;
       fleet.push(this.#entryOf(ensemble, object));
     }
     return fleet;
@@ -167,22 +170,24 @@ export class UpgradeGate {
     const { image } = this.#policy;
     const defaults = [(isUnderWay(upgrade) && upgrade.from) || defaultImage, defaultImage, image];
     const isUnaffected = new Set(defaults.map((one) => resolveImage(spec, one))).size === 1;
-    const ready = reasonOf(ensemble, "Ready");
-    const areInSync = ready === "AsWanted" || ready === "PodsDiffer";
-    const isStalled = (reasonOf(ensemble, "Stalled") ?? "NotStalled") !== "NotStalled";
+    const isPinned = isUnaffected && (spec.version !== undefined || defaultImage !== image);
+    const health = healthOf(status);
+    const { upgradeSoakSeconds, timers } = this.#options;
     const isFailing = status?.members?.some(({ reason = "" }) => FAILING.includes(reason));
     const outage = isFailing === true ? "lostToFailingPods" : "absent";
     return {
       key: keyOf(metadata),
       defaultImage,
+      formerImages: isPinned ? [] : (status?.formerImages ?? []),
       upgrade,
-      isPinned: isUnaffected && (spec.version !== undefined || defaultImage !== image),
+      isPinned,
       rest: rest ?? (isUnsettled ? "AwaitsSpec" : null),
-      isHealthy: areInSync && reasonOf(ensemble, "Degraded") === "AsExpected" && !isStalled,
-      quorum: reasonOf(ensemble, "QuorumAvailable") === "QuorumServes" ? "available" : outage,
+      isHealthy: health === "Healthy",
+      quorum: health === "Unavailable" ? outage : "available",
       isTolerant: spec.replicas >= 3,
       wave: spec.upgrades?.wave ?? 0,
       opensAt: this.#findOpening(spec),
+      soaksUntil: findSoakEnd(upgrade, upgradeSoakSeconds, timers.wallMs()),
     };
   }
 
@@ -196,17 +201,14 @@ export class UpgradeGate {
     if (!times.has(key)) {
       const { schedule, timeZone = "UTC", minutes } = upgrades.window;
       const opensMs = new Schedule(schedule, timeZone).nextMs(nowMs - minutes * 60_000);
-      times.set(
-        key,
-        opensMs <= nowMs ? null : new Date(opensMs).toISOString().replace(".000Z", "Z"),
-      );
+      times.set(key, opensMs <= nowMs ? null : formatTime(opensMs));
     }
     return times.get(key) ?? null;
   }
 }
 
-function reasonOf({ status }: Ensemble, type: ConditionType): string | undefined {
-  return status?.conditions?.find((condition) => condition.type === type)?.reason;
+function recordsOldMembers(status: Ensemble["status"]): boolean {
+  return status?.members?.some(({ oldRelease }) => oldRelease !== undefined) === true;
 }
 
 /** Whether no member has a pod, and no StatefulSet would create one. */
@@ -219,5 +221,5 @@ function isStopped({ pods, observed }: Observation): boolean {
 function mayHaveRunOldRelease({ status }: Ensemble, ofOperator: string): boolean {
   if (status?.defaultImage === undefined || isOldImage(status.defaultImage, ofOperator))
     return true;
-  return status.members?.some(({ oldRelease }) => oldRelease !== undefined) === true;
+  return recordsOldMembers(status);
 }

@@ -7,6 +7,7 @@ import type { Report } from "../objects/phase-status.ts";
 import { Refusal } from "../objects/reporter.ts";
 import type { Claim } from "../objects/tenant-claims.ts";
 import type { ReportedTenant } from "../plan/ensemble-observed.ts";
+import { healthOf } from "../plan/health.ts";
 import { claimSecretName, publish, type Access, type ClaimReading } from "./claim-secret.ts";
 import { overlapEndMsOf, wantsRotation, type Login } from "./logins.ts";
 import { loadedBy, mayServe, type Member } from "./served-tenants.ts";
@@ -28,8 +29,7 @@ export async function reconcileClaim(claim: Claim, context: ClaimContext): Promi
   const previousPassword = describeOverlap(claim, login, context);
   const answering = members.filter(({ report }) => report?.isSynced === true);
   if (answering.length === 0 || ensemble.status?.connectString === undefined) {
-    const quorum = ensemble.status?.conditions?.find(({ type }) => type === "QuorumAvailable");
-    if (quorum?.status === "True" && claim.status.phase === "Ready") return null;
+    if (healthOf(ensemble.status) !== "Unavailable" && claim.status.phase === "Ready") return null;
     const message = "No member of the Ensemble serves clients";
     return { phase: "EnsembleUnavailable", message, facts: { previousPassword } };
   }

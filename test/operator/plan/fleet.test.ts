@@ -1,6 +1,6 @@
 /** The decision about upgrades, case by case. */
 import { expect, test } from "vitest";
-import { decideUpgrade, type FleetEntry } from "../../../src/operator/plan/fleet.ts";
+import { decideUpgrade, recordStart, type FleetEntry } from "../../../src/operator/plan/fleet.ts";
 
 const started = (reason: string, more = {}) => ({
   defaultImage: "new",
@@ -11,21 +11,29 @@ const ILL = { isHealthy: false };
 const ill = (reason: string) => ({ ...ILL, ...started(reason, { wasHealthy: false }) });
 const DOWN = { ...ILL, quorum: "lostToFailingPods" };
 const [PINNED, CLOSED] = [{ isPinned: true }, { opensAt: "later" }];
+const BACK = { image: "old" };
+const UPGRADED = { ...DONE, formerImages: ["old"] };
+const REVERTED = { upgrade: { from: "new", to: "old", reason: "Upgraded", reverts: "new" } };
+const soaking = (soaksUntil: string) => ({ ...DONE, soaksUntil });
+
+const entryOf = (fields: object, index = 0): FleetEntry => ({
+  ...{ key: "abcdefg"[index]!, defaultImage: "old", upgrade: undefined, isPinned: false },
+  ...{ rest: null, isHealthy: true, quorum: "available", isTolerant: true, wave: 0 },
+  ...{ formerImages: [], opensAt: null, soaksUntil: null, ...fields },
+});
 
 /** Returns the decisions for the ensembles a, b, …; "-" for one that has the image. */
 function decide(fields: readonly object[], policy = {}): string {
-  const fleet = fields.map((some, index): FleetEntry => ({
-    ...{ key: "abcdefg"[index]!, defaultImage: "old", upgrade: undefined, isPinned: false },
-    ...{ rest: null, isHealthy: true, quorum: "available", isTolerant: true, wave: 0 },
-    ...{ opensAt: null, ...some },
-  }));
+  const fleet = fields.map(entryOf);
   const full = { image: "new", maxConcurrent: 2, ...policy };
   const turns = fleet.map((own) => {
     const turn = own.defaultImage === full.image ? "-" : decideUpgrade(own, fleet, full);
     expect(
       own.defaultImage === full.image ? "-" : decideUpgrade(own, fleet.toReversed(), full),
     ).toEqual(turn);
-    return typeof turn === "string" ? turn : [turn.reason, turn.waitsFor ?? []].flat().join(":");
+    if (typeof turn === "string") return turn;
+    const detail = turn.reason === "AwaitsSoak" ? turn.notBefore : turn.waitsFor;
+    return [turn.reason, detail ?? []].flat().join(":");
   });
   return turns.join(" ");
 }
@@ -107,6 +115,77 @@ test.each<[string, object[], string, object?]>([
     "- start start AwaitsWindow",
     { maxConcurrent: 0 },
   ],
+  [
+    "a wave waits for the last soak of those before",
+    [soaking("9"), soaking("8"), {}, { wave: 1 }, { ...soaking("99"), wave: 1 }],
+    "- - start AwaitsTurn:c -",
+  ],
+  ["and says when it ends", [soaking("8"), soaking("9"), { wave: 1 }], "- - AwaitsSoak:9"],
+  ["also without a limit", [soaking("8"), { wave: 1 }], "- AwaitsSoak:8", { maxConcurrent: 0 }],
+  [
+    "a paused ensemble soaks for nobody",
+    [{ ...soaking("8"), rest: "Paused" }, { wave: 1 }],
+    "- start",
+  ],
+  [
+    "the rollback of a complete upgrade ignores windows, and one goes first",
+    [{ ...UPGRADED, ...CLOSED }, UPGRADED],
+    "start AwaitsTurn:a",
+    BACK,
+  ],
+  [
+    "then it keeps the limit, and ignores waves and soaks",
+    [
+      { ...REVERTED, soaksUntil: "9" },
+      ...[3, 2, 1].map((wave) => ({ ...UPGRADED, ...CLOSED, wave })),
+    ],
+    "- start start AwaitsTurn:b",
+    BACK,
+  ],
+  [
+    "it reaches an ensemble that was created since",
+    [{ defaultImage: "new", ...CLOSED }, UPGRADED],
+    "start AwaitsTurn:a",
+    BACK,
+  ],
+  ["also as the last", [{ defaultImage: "new", ...CLOSED }, REVERTED], "start -", BACK],
+  [
+    "and one without a quorum, whoever waits for a window",
+    [
+      { ...UPGRADED, ...ILL, quorum: "absent" },
+      ...[CLOSED, { wave: 1 }].map((one) => ({ ...one, defaultImage: "older" })),
+    ],
+    "start AwaitsWindow AwaitsTurn:b",
+    BACK,
+  ],
+  ["but not a paused one", [{ ...UPGRADED, rest: "Paused" }], "Paused", BACK],
+  [
+    "a failed rollback halts the others",
+    [{ upgrade: { ...REVERTED.upgrade, reason: "UpgradeFailed" } }, UPGRADED],
+    "- Halted:a",
+    BACK,
+  ],
+  ["a second attempt is no rollback", [{ ...REVERTED, ...CLOSED }], "AwaitsWindow"],
 ])("%s", (_, fleet, expected, policy) => {
   expect(decide(fleet, policy)).toBe(expected);
+});
+
+test.each([
+  ["a b c", "a b"],
+  ["a b c b", "a"],
+  ["a b c a", ""],
+  ["a b a b", "a"],
+  ["a b! c", "a"],
+  ["a b c! b", "a"],
+  ["a b a! b", "a"],
+  ["a b c d e f g h i j k l", "b c d e f g h i j k"],
+])("after the images %s (! is interrupted), a return to '%s' is a rollback", (images, expected) => {
+  const [first, ...later] = images.split(" ");
+  let own = entryOf({ defaultImage: first });
+  for (const image of later) {
+    const { upgrade, ...record } = recordStart(own, [], image[0]!);
+    const reason = image.endsWith("!") ? "Upgrading" : "Upgraded";
+    own = entryOf({ ...record, upgrade: { ...upgrade, reason } });
+  }
+  expect(own.formerImages.join(" ")).toBe(expected);
 });

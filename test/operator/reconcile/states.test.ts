@@ -85,6 +85,24 @@ const STATES: Record<string, State> = {
     },
     ...{ ensemble: ["AsWanted", true], upgrade: "AwaitsWindow", ...SERVING },
   },
+  "awaiting the soak of a lower wave": {
+    enter: async ({ world }) => {
+      world.apply({ tls: { enabled: false }, upgrades: { wave: -1 } }, "first");
+      await world.until(() => world.condition("Ready", "first") === "True/AsWanted");
+      world.upgradeSoakSeconds = 86_400;
+      await world.upgradeOperator("ensemble:2.0.0");
+    },
+    ...{ ensemble: ["AsWanted", true], upgrade: "AwaitsSoak", ...SERVING },
+  },
+  "rolled back outside its window": {
+    enter: async ({ world, want }) => {
+      await world.upgradeOperator("ensemble:2.0.0");
+      await world.until(() => world.condition("Upgraded") === "True/Upgraded");
+      want({ upgrades: { window: { schedule: "0 0 29 2 *", minutes: 1 } } });
+      await world.upgradeOperator("ensemble:1.0.0");
+    },
+    ...{ ensemble: ["AsWanted", true], upgrade: "Upgraded", ...SERVING, archiver: "running" },
+  },
   "halted by another's upgrade": {
     enter: async ({ world }) => {
       world.apply({ tls: { enabled: false }, upgrades: { wave: -1 } }, "first");

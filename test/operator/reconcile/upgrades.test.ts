@@ -139,8 +139,70 @@ test.each([
   expect([world.condition("Degraded", "ea"), reasons()[0]]).toEqual(["True/QuorumLost", reason]);
   await world.upgradeOperator(OLD);
   await pass(200, () => world.condition("Ready", "ea") === "True/AsWanted");
-  await until(["Upgraded", "AwaitsWindow"]);
+  await until(["Upgraded", "Upgraded"]);
   expect([imageOf("ea"), world.condition("Ready", "ea")]).toEqual([OLD, "True/AsWanted"]);
+});
+
+test.each([false, true])(
+  "a rollback waits for no window, wave or soak, and keeps the limit; restarts: %s",
+  async (restarts) => {
+    const { world, names, until, pass, rolling, imageOf, statusOf } = await fleetOf(4);
+    await world.upgradeOperator(NEW);
+    await until(times(4, "Upgraded"));
+    names.push("created-since");
+    for (const [wave, name] of names.entries())
+      world.apply({ tls: { enabled: false }, upgrades: { ...NEVER, wave } }, name);
+    await pass(200, () => world.condition("Ready", "created-since") === "True/AsWanted");
+    Object.assign(world, { maxConcurrentUpgrades: 2, upgradeSoakSeconds: 86_400 });
+    world.restartsOperator = restarts;
+    await world.upgradeOperator(OLD);
+    let most = 0;
+    await until(times(5, "Upgraded"), () => (most = Math.max(most, rolling().length)));
+    expect([most, ...names.map(imageOf)]).toEqual([2, ...times(5, OLD)]);
+    expect(statusOf("ea").upgrade).toMatchObject({ to: OLD, reverts: NEW });
+
+    await world.upgradeOperator(NEW);
+    await until(times(5, "AwaitsWindow"));
+  },
+  300_000,
+);
+
+test("a wave soaks, also across a restart, and a crash in the soak halts the next", async () => {
+  const fleet = await openFleet({ ea: {}, eb: { upgrades: { wave: 1 } } });
+  const { world, until, pass, statusOf, reasons } = fleet;
+  world.upgradeSoakSeconds = 86_400;
+  await world.upgradeOperator(NEW);
+  await until(["Upgraded", "AwaitsSoak"]);
+  const endMs = () => Date.parse(statusOf("eb").upgrade.notBefore);
+  expect(endMs()).toBe(Date.parse(statusOf("ea").upgrade.readyTime) + 86_400_000);
+  world.moveClock(7_200_000);
+  await world.upgradeOperator(NEW);
+  await pass(20);
+  expect(reasons()).toEqual(["Upgraded", "AwaitsSoak"]);
+
+  world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
+  world.server.delete("pods", "ea-0");
+  await until(["UpgradeFailed", "Halted"]);
+  world.cluster.brokenImages.clear();
+  await until(["Upgraded", "AwaitsSoak"]);
+  world.moveClock(endMs() - Date.parse(world.now()) - 60_000);
+  await pass(30);
+  expect(reasons()).toEqual(["Upgraded", "AwaitsSoak"]);
+  await until(["Upgraded", "Upgraded"]);
+});
+
+test.each(["conditions", "health"])("waves keep their order without status.%s", async (field) => {
+  const { world, pass, imageOf } = await openFleet({ ea: { upgrades: { wave: 1 } }, eb: {} });
+  await world.stopOperators();
+  const status = { ...(world.ensemble("eb").status as Json) };
+  delete status[field];
+  world.server.patch("ensembles", world.ensemble("eb"), { status });
+  world.server.refuses = ({ path }) =>
+    path.includes("/eb/status") ? { code: 409, reason: "Conflict", message: "changed" } : null;
+  await world.upgradeOperator(NEW);
+  await pass(20);
+  expect(world.ensemble("eb").status).not.toHaveProperty(field);
+  expect([world.condition("Upgraded", "ea"), imageOf("ea")]).toEqual(["False/AwaitsTurn", OLD]);
 });
 
 test("a sidecar that crashes after an upgrade halts nothing", async () => {

@@ -14,6 +14,7 @@ test("all seeds keep the rules of upgrades, and end with one good image", () => 
 
 const proof = (to: string) => ({
   key: "proof",
+  formerImages: [],
   rest: "Paused",
   upgrade: { to, reason: "Upgraded" },
 });

@@ -6,7 +6,7 @@
 import { seededRandom } from "../../../src/base/index.ts";
 import { decideUpgrade, isUnderWay, recordStart } from "../../../src/operator/plan/fleet.ts";
 import type { FleetEntry, FleetPolicy } from "../../../src/operator/plan/fleet.ts";
-import { followUpgrade } from "../../../src/operator/plan/upgrade.ts";
+import { findSoakEnd, followUpgrade } from "../../../src/operator/plan/upgrade.ts";
 import { Violation } from "../violation.ts";
 import { openStage, type Stage } from "./simulation.ts";
 
@@ -36,12 +36,16 @@ export function runFleet({ seed, decide = decideUpgrade, print }: FleetRequest) 
     const entry = {
       ...{ key: `e${index}`, defaultImage: "1", upgrade: undefined, isPinned: false, rest: null },
       ...{ isHealthy: true, isTolerant: true, wave: below(2), opensAt: null },
+      ...{ formerImages: [], soaksUntil: null },
       quorum: "available" as const,
     };
     return { stage: openStage({ seed: seed * 10 + index, override }), entry, startTick: 0 };
   });
   let policy: FleetPolicy = { image: "1", maxConcurrent: 1 + below(3) };
   const [good, counts] = [["1"], {} as Record<string, number>];
+  const soakSeconds = (seed % 2) * 90;
+  /** The images that any ensemble has had. */
+  const used = new Set(good);
   let images = 1;
 
   const release = (isBroken: boolean): void => {
@@ -71,18 +75,34 @@ export function runFleet({ seed, decide = decideUpgrade, print }: FleetRequest) 
     const [before, degraded] = [member.entry.upgrade, facts.Degraded.reason];
     const now = new Date(tick * 1000).toISOString();
     const isStalled = tick - member.startTick > DEADLINE_TICKS;
-    const upgrade = before && followUpgrade(before, { view, degraded, isStalled, now });
+    const signs = { view, degraded, isStalled, soakSeconds, now };
+    const upgrade = before && followUpgrade(before, signs);
     const areInSync = ["AsWanted", "PodsDiffer"].includes(facts.Ready.reason);
     const quorum = facts.QuorumAvailable.reason === "QuorumServes" ? "available" : "absent";
     change(member, { upgrade, quorum, isHealthy: areInSync && degraded === "AsExpected" });
+    for (const one of fleet)
+      one.entry = {
+        ...one.entry,
+        soaksUntil: findSoakEnd(one.entry.upgrade, soakSeconds, tick * 1000),
+      };
     const entries = fleet.map(({ entry }) => entry);
     if (member.entry.defaultImage !== policy.image) {
       const turn = decide(member.entry, entries, policy);
       if (turn === "start") {
-        checkStart(member, fleet, policy, good.includes(policy.image));
-        change(member, recordStart(member.entry, policy.image));
+        const record = recordStart(member.entry, entries, policy.image);
+        const isRollback = record.upgrade?.reverts !== undefined;
+        if (isRollback && !(used.has(policy.image) && good.includes(policy.image)))
+          throw new Violation("a rollback returns to an image that has worked", member.entry.key);
+        checkStart(member, fleet, policy, { isGood: good.includes(policy.image), isRollback });
+        change(member, record);
+        used.add(policy.image);
         member.startTick = tick;
-      } else if (turn !== "continue") counts[turn.reason] = (counts[turn.reason] ?? 0) + 1;
+      } else if (turn !== "continue") {
+        counts[turn.reason] = (counts[turn.reason] ?? 0) + 1;
+        const isTimed = turn.reason === "AwaitsWindow" || turn.reason === "AwaitsSoak";
+        if (isTimed && member.entry.formerImages.includes(policy.image))
+          throw new Violation("a rollback waits for no window or soak", member.entry.key);
+      }
     }
     const { reason, to } = member.entry.upgrade ?? {};
     if (reason === undefined || (reason === before?.reason && to === before.to)) return;
@@ -111,7 +131,12 @@ export function runFleet({ seed, decide = decideUpgrade, print }: FleetRequest) 
   return counts;
 }
 
-function checkStart(own: Member, fleet: readonly Member[], policy: FleetPolicy, isGood: boolean) {
+function checkStart(
+  own: Member,
+  fleet: readonly Member[],
+  policy: FleetPolicy,
+  { isGood, isRollback }: { readonly isGood: boolean; readonly isRollback: boolean },
+) {
   const { key, upgrade, opensAt, rest, wave, isHealthy } = own.entry;
   if (isUnderWay(upgrade)) return;
   const others = fleet.filter((one) => one !== own && one.entry.rest === null);
@@ -121,11 +146,16 @@ function checkStart(own: Member, fleet: readonly Member[], policy: FleetPolicy, 
   const hasRoom = running.length < policy.maxConcurrent;
   const isBehind = ({ entry }: Member): boolean =>
     entry.wave < wave && entry.isHealthy && entry.defaultImage !== policy.image;
+  const isSoaking = ({ entry }: Member): boolean =>
+    entry.wave < wave && entry.upgrade?.to === policy.image && entry.soaksUntil !== null;
   const rules = {
-    "a start keeps to its window, and to a pause": opensAt === null && rest === null,
+    "a start keeps to its window, and to a pause":
+      (opensAt === null || isRollback) && rest === null,
     "the limit holds": hasRoom,
     "a failure halts the rest": running.every((one) => one.upgrade?.reason !== "UpgradeFailed"),
-    "lower waves go first": !others.some((one) => isBehind(one) && !isUnderWay(one.entry.upgrade)),
+    "lower waves go first":
+      isRollback || !others.some((one) => isBehind(one) && !isUnderWay(one.entry.upgrade)),
+    "lower waves soak": isRollback || !others.some(isSoaking),
     "a broken image reaches one healthy ensemble at a time":
       isGood || !isHealthy || running.length === 0,
   };

@@ -46,6 +46,7 @@ export class LoopbackOperator {
       defaultImage: "ensemble:1.0.0",
       installation: { namespace: "ensemble-system", consoleNamespaces: [] },
       maxConcurrentUpgrades: 3,
+      upgradeSoakSeconds: 0,
       makeUid: () => `5f1f3b9a-0000-4000-8000-00000000000${(uids += 1)}`,
       lease: null,
       others: new OtherOperators({ ...basics, lease: null }),

@@ -28,6 +28,7 @@ import {
   buildUnobservedStatus,
   differs,
   differsMaterially,
+  statusOfUpgrades,
 } from "./status.ts";
 import type { KnownClaims } from "./tenancy-conditions.ts";
 
@@ -35,7 +36,10 @@ import type { KnownClaims } from "./tenancy-conditions.ts";
 const ZXID_REFRESH_MS = 600_000;
 
 /** The status fields that the CRD of the previous release lacks. */
-const ADDED_FIELDS = ["oldRelease", "accessDefaults", "openForImport", "oldServersLeftTime"];
+const ADDED_FIELDS = [
+  ...["oldRelease", "accessDefaults", "openForImport", "oldServersLeftTime"],
+  ...["health", "formerImages", "reverts"],
+];
 
 /** After failures for so long, the conditions become Unknown, and then the ensemble is stalled. */
 const UNOBSERVED_MS = 30_000;
@@ -57,6 +61,8 @@ export interface StatusWriterOptions {
   readonly timers: Timers;
   /** The image of members, unless the spec names one. */
   readonly defaultImage: string;
+  /** How long a wave must serve with a new image before the next one starts. */
+  readonly upgradeSoakSeconds: number;
   /** Creates a new identity for an ensemble. */
   readonly makeUid: () => string;
   /** The lease for leader election, as `namespace/name`; null if there is no election. */
@@ -97,6 +103,7 @@ export class StatusWriter {
       recorded: recordAfter(observed.recorded, step.action, makeUid),
       image: imageOf(ensemble, defaultImage),
       upgrades,
+      soakSeconds: this.#options.upgradeSoakSeconds,
       blockingError: memory.failedActions.error,
       acceptedSpec: memory.gate.acceptedSpec(observation),
       childErrors: [...memory.deferred.values()],
@@ -120,8 +127,8 @@ export class StatusWriter {
     memory: EnsembleMemory,
   ): Promise<void> {
     const status = { ...statusOf(object) };
-    Reflect.deleteProperty(status, "upgrade");
-    await this.#save(object, { ...status, ...record }, memory);
+    for (const field of ["upgrade", "formerImages"]) Reflect.deleteProperty(status, field);
+    await this.#save(object, { ...status, ...statusOfUpgrades(record) }, memory);
   }
 
   /** Records a failed reconcile, and reports it once none has produced a status for a while. */

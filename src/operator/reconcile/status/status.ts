@@ -30,6 +30,7 @@ import {
   isOverdue,
   type Progress,
 } from "../../plan/index.ts";
+import { judgeHealth } from "../../plan/health.ts";
 import { describeTolerance } from "../../plan/node-conditions.ts";
 import { hasOldMembers } from "../../plan/old-releases.ts";
 import { formatRecovery } from "../../plan/record.ts";
@@ -59,6 +60,7 @@ export interface StatusParts {
   readonly recorded: Recorded;
   readonly image: string;
   readonly upgrades: UpgradeRecord;
+  readonly soakSeconds: number;
   readonly acceptedSpec: string | undefined;
   /** What Kubernetes has rejected: an action, if any, and optional children. */
   readonly blockingError: ChildError | null;
@@ -87,6 +89,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
   const degraded = withChildErrors(explained, parts.childErrors);
   const memory = describeMemory(observation, parts.podCauses);
   const upgrade = buildUpgrade(parts, view, explained.reason, progress);
+  const stall = describeStall(progressing);
   return {
     observedGeneration: context.generation,
     ...(recorded.phase === null ? {} : { phase: recorded.phase }),
@@ -111,8 +114,9 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       .join(","),
     ...(leaderSid === null ? {} : { leader: podName(ensemble, leaderSid) }),
     version: versionOf([...observation.pods.values()]),
-    defaultImage: parts.upgrades.defaultImage,
+    ...statusOfUpgrades(parts.upgrades),
     ...(upgrade && { upgrade }),
+    health: judgeHealth(facts, degraded.reason, stall.reason),
     ...(observation.claims.length === 0 ? {} : { volumeSizes }),
     target,
     ...(progress === null ? {} : { progress }),
@@ -124,7 +128,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
         ...(facts.Ready.reason === "AsWanted" && { observedGeneration: target.generation }),
       },
       build("Progressing", progressing),
-      build("Stalled", describeStall(progressing)),
+      build("Stalled", stall),
       build("Degraded", degraded),
       build("QuorumAvailable", facts.QuorumAvailable),
       build("ScaleAllowed", facts.ScaleAllowed),
@@ -157,8 +161,12 @@ function describeProgressing(
   return withDeadline(parts, parts.blockingError ?? planned, progress);
 }
 
+export function statusOfUpgrades({ formerImages = [], ...rest }: UpgradeRecord): EnsembleStatus {
+  return { ...rest, ...(formerImages.length > 0 && { formerImages: [...formerImages] }) };
+}
+
 function buildUpgrade(
-  { upgrades: { upgrade }, observation, blockingError, context: { now } }: StatusParts,
+  { upgrades: { upgrade }, observation, blockingError, soakSeconds, context: { now } }: StatusParts,
   view: EnsembleView,
   degraded: ConditionFact<"Degraded">["reason"],
   progress: Progress | null,
@@ -170,6 +178,7 @@ function buildUpgrade(
     view,
     degraded,
     isStalled: isLate || blockingError !== null,
+    soakSeconds,
     now,
   });
 }
@@ -267,7 +276,7 @@ export function buildUnobservedStatus(
   const merged = mergeConditions(conditions, [...unknown, ...changed]);
   // Helm and Flux take a current generation without Ready or Stalled for success.
   const seen = changed.length > 0 && { observedGeneration: context.generation };
-  return { ...before, ...seen, conditions: merged };
+  return { ...before, ...seen, health: "Unavailable", conditions: merged };
 }
 
 /** Describes whether somebody else must do something, for Helm, Flux and Argo CD. */

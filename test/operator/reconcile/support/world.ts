@@ -44,6 +44,7 @@ export class World {
   /** Where the next operator that is started runs. */
   installation = { namespace: "ensemble-system", consoleNamespaces: [] as string[] };
   maxConcurrentUpgrades = 3;
+  upgradeSoakSeconds = 0;
   /** Set by `withBackups()`. */
   backups: FakeBackups | undefined;
   /** Whether operators run the controller of tenants too. */
@@ -196,6 +197,7 @@ export class World {
       defaultImage: this.image,
       installation: this.installation,
       maxConcurrentUpgrades: this.maxConcurrentUpgrades,
+      upgradeSoakSeconds: this.upgradeSoakSeconds,
       makeUid: () => `uid-of-ensemble-${(this.#uids += 1)}`,
       lease: this.lease,
       others,
