@@ -4,12 +4,16 @@
  * so one of two competing candidates gets a CONFLICT. A leader knows that version from its last
  * write, and renews with one call. It reads the lease only after a conflict.
  *
+ * A renewal changes nothing but the record. Annotations that can change are written separately, so
+ * that their failure or delay costs no leadership.
+ *
  * A leader that has not renewed in time steps down by its own clock, before any other candidate may
  * take over. `onLost` is called then, even while a renewal hangs, and this object cannot lead
  * again. Lifecycle: start() once; elected at most once; lost or stopped.
  */
 
-import { assert, type Random, type Logger } from "../base/index.ts";
+import { isDeepStrictEqual } from "node:util";
+import { assert, assertDefined, type Random, type Logger } from "../base/index.ts";
 import { pause, type Timers } from "../system/index.ts";
 import type { KubeClient } from "./kube-client.ts";
 import { KubeError } from "./kube-error.ts";
@@ -30,11 +34,15 @@ export interface LeaderElectionDependencies {
   readonly logger: Logger;
 }
 
+type Annotations = Readonly<Record<string, string>>;
+
 /** The lease to hold, and the callbacks of an election. The callbacks must not throw. */
 export interface LeaderElectionOptions {
   readonly lease: Required<ObjectName>;
-  /** Annotations of the lease while this process holds it. @default none */
-  readonly annotations?: () => Readonly<Record<string, string>>;
+  /** Annotations that are written together with the holder. @default none */
+  readonly annotations?: Annotations;
+  /** Returns annotations that the leader keeps up to date between renewals. @default none */
+  readonly published?: (present: Annotations) => Annotations;
   /** Different for every process, even for a restarted process of the same pod. */
   readonly identity: string;
   /** Called when this process begins to lead. */
@@ -49,6 +57,7 @@ export class LeaderElection {
   readonly #options: LeaderElectionOptions;
   readonly #abort = new AbortController();
   #loop: Promise<void> | undefined;
+  #publishing: Promise<void> | undefined;
   readonly #lease: ObservedLease;
   /** The last holder that was logged. */
   #awaited = "";
@@ -82,6 +91,7 @@ export class LeaderElection {
     const wasLeader = this.isLeader;
     this.#end();
     await this.#loop;
+    await this.#publishing;
     if (wasLeader) await this.#release();
   }
 
@@ -93,6 +103,9 @@ export class LeaderElection {
       // A renewal counts from before it was sent, because others may have seen it at once.
       if (isOurs === true) this.#lead(startedMs);
       else if (isOurs === false && this.isLeader) this.#lose("another operator holds the lease");
+      if (isOurs === true && this.isLeader) {
+        this.#publishing ??= this.#publish().finally(() => (this.#publishing = undefined));
+      }
       await pause(timers, RETRY_MS * (1 + random.next() / 5), signal);
     }
   }
@@ -143,8 +156,7 @@ export class LeaderElection {
   /** Takes or renews the lease, if it is still as observed. */
   async #write(observed: LeaseObservation | undefined): Promise<void> {
     const { client, timers } = this.#dependencies;
-    const { lease: name, identity } = this.#options;
-    const annotations = this.#options.annotations?.() ?? {};
+    const { lease: name, identity, annotations = {} } = this.#options;
     const now = formatMicroTime(timers.wallMs());
     const record = observed?.record;
     const isOurs = record?.holder === identity;
@@ -162,6 +174,20 @@ export class LeaderElection {
     } else {
       const lease = withAnnotations(observed.lease, annotations);
       this.#lease.note(await client.replace(LEASE, withRecord(lease, next)));
+    }
+  }
+
+  /** Writes the published annotations if they have changed. Never rejects. */
+  async #publish(): Promise<void> {
+    const { client, logger } = this.#dependencies;
+    const { lease } = assertDefined(this.#lease.last, "A leader knows its lease");
+    try {
+      const present = annotationsOf(lease);
+      const next = withAnnotations(lease, this.#options.published?.(present) ?? {});
+      if (isDeepStrictEqual(annotationsOf(next), present)) return;
+      this.#lease.note(await client.replace(LEASE, next));
+    } catch (error) {
+      logger.warn("Failed to annotate the lease", { error });
     }
   }
 
@@ -211,13 +237,13 @@ export class LeaderElection {
   }
 }
 
-/** Returns the lease's holder; empty if it is missing, released or expired. */
-function withAnnotations(
-  lease: KubeObject,
-  annotations: Readonly<Record<string, string>>,
-): KubeObject {
-  const before = lease.metadata["annotations"] as Readonly<Record<string, string>> | undefined;
-  return { ...lease, metadata: { ...lease.metadata, annotations: { ...before, ...annotations } } };
+function annotationsOf({ metadata }: KubeObject): Annotations {
+  return (metadata["annotations"] ?? {}) as Annotations;
+}
+
+function withAnnotations(lease: KubeObject, added: Annotations): KubeObject {
+  const annotations = { ...annotationsOf(lease), ...added };
+  return { ...lease, metadata: { ...lease.metadata, annotations } };
 }
 
 /** Returns the lease with another record. Keeps all other fields that somebody may have set. */

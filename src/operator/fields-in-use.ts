@@ -1,28 +1,48 @@
 /**
  * Tells the API server which fields of the specs are in use, by an annotation of the operator's
  * lease. A policy of the chart then refuses an older definition, which would drop them in silence.
+ * All namespaces share the lease, so every word comes from a schema, and none from an object.
  */
 import { isRecord } from "../base/index.ts";
-import type { KubeObject } from "../kube/index.ts";
+import type { ObjectCache } from "../kube/index.ts";
+import { entriesOf, type Field } from "./api/fields.ts";
+import { KINDS } from "./api/kinds.ts";
+import { SPEC_SCHEMA } from "./api/spec-schema.ts";
+import { ENSEMBLE } from "./objects/resources.ts";
 
-export const FIELDS_IN_USE = "ensemble.dev/fields-in-use";
+const FIELDS_IN_USE = "ensemble.dev/fields-in-use";
 
 /** The policy looks this deep below `spec`. */
 const DEPTH = 3;
 
-/** The keys of these fields are the user's own. */
-const MAPS = new Set(["config", "labels", "annotations", "nodeSelector"]);
+const ALL_KINDS = [{ ...ENSEMBLE, spec: SPEC_SCHEMA }, ...KINDS];
 
-/** Returns words such as `Ensemble:placement.replaceAfterSeconds`, with blanks between them. */
-export function listFieldsInUse(objects: readonly KubeObject[]): string {
-  const paths = objects.flatMap(({ kind, spec }) => pathsIn(spec, `${kind}:`, DEPTH));
-  return [...new Set(paths)].sort().join(" ");
+/**
+ * Returns the annotation: words such as `Ensemble:placement.replaceAfterSeconds`, with blanks
+ * between them. A kind whose cache has not synced keeps its words from the `present` annotations.
+ */
+export function describeFieldsInUse(
+  caches: readonly Pick<ObjectCache, "hasSynced" | "holds" | "all">[],
+  present: Readonly<Record<string, string>>,
+): Record<string, string> {
+  const before = present[FIELDS_IN_USE]?.split(" ") ?? [];
+  const words = ALL_KINDS.flatMap((type) => {
+    const prefix = `${type.kind}:`;
+    const cache = caches.find((one) => one.holds(type) && one.hasSynced);
+    if (cache === undefined) return before.filter((word) => word.startsWith(prefix));
+    const specs = cache.all(type).map(({ spec }) => spec);
+    return pathsIn(type.spec, specs, DEPTH).map((path) => prefix + path);
+  });
+  return { [FIELDS_IN_USE]: words.sort().join(" ") };
 }
 
-function pathsIn(value: unknown, prefix: string, depth: number): string[] {
-  if (!isRecord(value) || depth === 0) return [];
-  return Object.entries(value).flatMap(([key, inner]) => [
-    prefix + key,
-    ...(MAPS.has(key) ? [] : pathsIn(inner, `${prefix}${key}.`, depth - 1)),
-  ]);
+/** Returns the paths below `field` that any of its `values` has. */
+function pathsIn(field: Field, values: readonly unknown[], depth: number): string[] {
+  if (depth === 0) return [];
+  const records = values.filter(isRecord);
+  return Object.entries(entriesOf(field)).flatMap(([key, inner]) => {
+    const found = records.map((record) => record[key]).filter((value) => value !== undefined);
+    if (found.length === 0) return [];
+    return [key, ...pathsIn(inner, found, depth - 1).map((path) => `${key}.${path}`)];
+  });
 }

@@ -19,11 +19,10 @@ import type { ControllerBase, KubeAccess, KubeObject } from "../kube/index.ts";
 import type { ResourceType } from "../kube/index.ts";
 import { TextServer, probePage, type TextPages } from "../system/http/index.ts";
 import { systemTimers } from "../system/index.ts";
-import { KINDS } from "./api/kinds.ts";
 import { BackupController } from "./backup/index.ts";
 import { RESTORE, SCHEDULE } from "./backup/resources.ts";
 import type { Installation } from "./desired/network-policy.ts";
-import { FIELDS_IN_USE, listFieldsInUse } from "./fields-in-use.ts";
+import { describeFieldsInUse } from "./fields-in-use.ts";
 import type { MemberAccess } from "./members/member-access.ts";
 import { ENSEMBLE } from "./objects/resources.ts";
 import { OperatorError } from "./operator-error.ts";
@@ -123,6 +122,7 @@ export class OperatorProcess {
     const wake = (ensemble: string): void => this.#controller.queue.add(ensemble);
     this.#backups = new BackupController({ ...options, ...tools, events: this.#events, wake });
     this.#tenants = new TenantController({ ...options, ...tools, events: this.#events, wake });
+    const caches = this.#controllers.map(({ cache }) => cache);
     this.#election =
       leaseNamespace === null
         ? null
@@ -138,7 +138,8 @@ export class OperatorProcess {
             },
             {
               lease: { namespace: leaseNamespace, name: leaseName },
-              annotations: () => ({ [NAMESPACES]: namespaces.join(","), ...this.#fieldsInUse() }),
+              annotations: { [NAMESPACES]: namespaces.join(",") },
+              published: (present) => describeFieldsInUse(caches, present),
               identity,
               onElected: () => this.#startWork(),
               onLost: () => lost.reject(new OperatorError("LEAD_LOST", LEAD_LOST)),
@@ -201,16 +202,6 @@ export class OperatorProcess {
 
   #startWork(): void {
     for (const controller of this.#controllers) controller.startWork();
-  }
-
-  /** Empty until the cache has synced, so that the previous leader's list stays. */
-  #fieldsInUse(): Record<string, string> {
-    if (!this.#controller.cache.hasSynced) return {};
-    const caches = this.#controllers.map(({ cache }) => cache);
-    const objects = [ENSEMBLE, ...KINDS].flatMap(
-      (type) => caches.find((cache) => cache.holds(type))?.all(type) ?? [],
-    );
-    return { [FIELDS_IN_USE]: listFieldsInUse(objects) };
   }
 
   #addServers(): void {

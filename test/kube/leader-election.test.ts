@@ -24,11 +24,12 @@ async function open(): Promise<Fixture> {
   return fixture;
 }
 
-function candidate({ dependencies }: Fixture, identity: string) {
+function candidate({ dependencies }: Fixture, identity: string, more: object = {}) {
   const told: string[] = [];
   const election = new LeaderElection(dependencies, {
     lease: NAME,
     identity,
+    ...more,
     onElected: () => told.push("elected"),
     onLost: () => told.push("lost"),
   });
@@ -246,3 +247,47 @@ test("stop() of a candidate leaves the leader's lease alone", async () => {
   await two.election.stop();
   expect(await specOf(fixture)).toMatchObject({ holderIdentity: "one" });
 });
+
+test("published annotations are written once for each change, apart from renewals", async () => {
+  const fixture = await open();
+  const { server } = fixture;
+  let note = "first";
+  const { election } = candidate(fixture, "one", {
+    annotations: { fixed: "yes" },
+    published: () => ({ note }),
+  });
+  const annotations = () => server.get("leases", NAME.name)?.metadata["annotations"] as Json;
+  election.start();
+  await until(() => annotations()?.["note"] === "first");
+  await settle();
+  expect(server.last("POST").body["metadata"]).toEqual({ ...NAME, annotations: { fixed: "yes" } });
+  note = "second";
+  await pass(fixture, 6000);
+  expect(annotations()).toEqual({ fixed: "yes", note: "second" });
+  expect([server.count("GET"), server.count("PUT")]).toEqual([1, 2 + 3]);
+});
+
+test.each(["are refused", "get no answer", "cannot be computed"])(
+  "a leader keeps leading if its published annotations %s",
+  async (fault) => {
+    const fixture = await open();
+    const { server, timers } = fixture;
+    server.refuses = ({ body }) =>
+      fault === "are refused" && JSON.stringify(body).includes("large")
+        ? { code: 422, reason: "Invalid", message: "metadata.annotations: Too long" }
+        : null;
+    if (fault === "get no answer") server.next("PUT", () => undefined);
+    const published = () => {
+      if (fault === "cannot be computed") throw new RangeError("a bug");
+      return { note: "large" };
+    };
+    const { election, told } = candidate(fixture, "one", { published });
+    election.start();
+    await until(() => election.isLeader);
+    await settle();
+    await pass(fixture, 30_000);
+    expect([election.isLeader, ...told]).toEqual([true, "elected"]);
+    expect(await specOf(fixture)).toMatchObject({ renewTime: "2026-01-01T00:00:31.000000Z" });
+    timers.advanceSync(REQUEST_TIMEOUT_MS);
+  },
+);

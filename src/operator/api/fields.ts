@@ -83,6 +83,20 @@ export function open<Of extends Entries>(description: string, fields: Of): Field
   return describe(description, object as Field as Field<Shape<Of>>);
 }
 
+/** The parts by which valibot nests schemas. */
+interface Nested {
+  readonly entries?: Entries;
+  readonly wrapped?: Nested;
+  readonly pipe?: readonly Nested[];
+}
+
+/** Returns the fields that an object declares. A map, a list or a pass-through field has none. */
+export function entriesOf(field: Field): Entries {
+  const find = ({ entries, wrapped, pipe = [] }: Nested): Entries | undefined =>
+    entries ?? (wrapped ? find(wrapped) : pipe.map(find).find((found) => found !== undefined));
+  return find(field as Nested) ?? {};
+}
+
 /** A closed object without a default, so its presence can carry meaning. */
 export function strictObject<Of extends Entries>(
   description: string,

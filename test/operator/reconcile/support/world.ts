@@ -9,6 +9,7 @@ import { EventRecorder, LeaderElection, type Manifest } from "../../../../src/ku
 import type { KubeObject } from "../../../../src/kube/index.ts";
 import { BackupController } from "../../../../src/operator/backup/index.ts";
 import { findWantedRestore } from "../../../../src/operator/backup/wanted-restore.ts";
+import { describeFieldsInUse } from "../../../../src/operator/fields-in-use.ts";
 import { OtherOperators } from "../../../../src/operator/objects/other-operators.ts";
 import { Controller } from "../../../../src/operator/reconcile/controller.ts";
 import { TenantController } from "../../../../src/operator/tenants/index.ts";
@@ -234,11 +235,13 @@ export class World {
       other?.startWork();
     }
     if (identity !== undefined) {
+      const caches = [controller, backups, tenants].flatMap((one) => one?.cache ?? []);
       election = new LeaderElection(
         { client, timers, random: seededRandom(1), logger: dependencies.logger },
         {
           lease: { namespace: "default", name: "ensemble-operator" },
           identity,
+          published: (present) => describeFieldsInUse(caches, present),
           onElected: () => controller.startWork(),
           onLost: () => undefined,
         },
