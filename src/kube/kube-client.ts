@@ -30,8 +30,9 @@ const PAGE_OBJECTS = 500;
 const PAGES_MAX = 1000;
 
 /**
- * Backoff limits for throttled reads. A reconciliation needs all of its ten reads, so it would
- * rarely finish if each 429 failed it. Writes are not retried, because they may be stale by then.
+ * The most that throttled reads wait beyond `Retry-After`. A reconciliation needs all of its ten
+ * reads, so it would rarely finish if each 429 failed it. Writes are not retried, because they may
+ * be stale by then.
  */
 const THROTTLED_MS = [200, 400, 800, 1600, 3200];
 
@@ -75,7 +76,7 @@ export interface WatchOptions {
   readonly resourceVersion: string;
   /** The time after which the server ends the stream. */
   readonly timeoutSeconds: number;
-  /** Silence that ends the stream with TIMEOUT; must be longer than the pause between bookmarks. */
+  /** Silence that ends the stream with TIMEOUT; must be longer than `timeoutSeconds`. */
   readonly inactivityMs: number;
   /** The same limit until the first byte of the body. @default inactivityMs */
   readonly firstByteMs?: number;
@@ -325,19 +326,23 @@ export class KubeClient {
   }
 
   /** Opens a request. Throws the matching error if the status is not a success. */
-  async #open(request: KubeRequest, attempt = 0): Promise<IncomingMessage> {
-    const response = await this.#connection.open(request);
-    const status = response.statusCode ?? 0;
-    if (status >= 200 && status < 300) return response;
-    const call = `${request.method} ${request.path}`;
-    const text = await readText(response, call);
-    const isThrottled = status === 429 && "x-kubernetes-pf-flowschema-uid" in response.headers;
-    const waitMsMax = isThrottled && request.method === "GET" ? THROTTLED_MS[attempt] : undefined;
-    if (waitMsMax !== undefined) {
-      await pause(this.#timers, randomInt(waitMsMax), request.signal);
-      return this.#open(request, attempt + 1);
+  async #open(request: KubeRequest): Promise<IncomingMessage> {
+    // A longer wait is left to the caller, since the call would time out and lose `Retry-After`.
+    const retriesUntilMs = this.#timers.monotonicMs() + this.#requestTimeoutMs / 2;
+    for (let attempt = 0; ; attempt += 1) {
+      const response = await this.#connection.open(request);
+      const { statusCode: status = 0, headers } = response;
+      if (status >= 200 && status < 300) return response;
+      const call = `${request.method} ${request.path}`;
+      const text = await readText(response, call);
+      const error = errorOfResponse(call, status, headers["retry-after"], text);
+      const isThrottled = status === 429 && "x-kubernetes-pf-flowschema-uid" in headers;
+      const jitterMs = isThrottled && request.method === "GET" ? THROTTLED_MS[attempt] : undefined;
+      if (jitterMs === undefined) throw error;
+      const waitMs = (error.retryAfterMs ?? 0) + randomInt(jitterMs);
+      if (this.#timers.monotonicMs() + waitMs > retriesUntilMs) throw error;
+      await pause(this.#timers, waitMs, request.signal);
     }
-    throw errorOfResponse(call, status, response.headers["retry-after"], text);
   }
 }
 

@@ -6,6 +6,12 @@
 
 import { KubeError } from "./kube-error.ts";
 
+/**
+ * A pass-through field may be nested 10,000 deep, which overflows the stack of whatever copies,
+ * compares or prints it. No field that Kubernetes or the operator reads comes near this depth.
+ */
+const SPEC_DEPTH_MAX = 64;
+
 /** A kind of object, as it appears in the paths of the API. */
 export interface ResourceType {
   /** Empty for the core group. */
@@ -63,7 +69,8 @@ export function nameOf(key: string): ObjectName {
 
 /**
  * Checks that a value from the API server is an object of `type`. Adds kind and API version,
- * because items of lists come without them. Removes `managedFields`, often the larger half.
+ * because items of lists come without them. Removes `managedFields`, often the larger half,
+ * and what the spec has below `SPEC_DEPTH_MAX` levels.
  *
  * @throws KubeError with BAD_RESPONSE when there is no name, uid or resource version.
  */
@@ -75,6 +82,7 @@ export function parseObject(value: unknown, type: ResourceType): KubeObject {
     if (typeof text === "string" && text !== "") continue;
     throw new KubeError("BAD_RESPONSE", `An object of kind ${type.kind} has no metadata.${field}`);
   }
+  cutBelow(object?.["spec"], SPEC_DEPTH_MAX);
   const kept = { ...metadata };
   delete kept["managedFields"];
   return {
@@ -83,6 +91,13 @@ export function parseObject(value: unknown, type: ResourceType): KubeObject {
     kind: type.kind,
     metadata: kept as KubeObject["metadata"],
   };
+}
+
+/** Replaces the contents of lists and objects at the last level with null, in place. */
+function cutBelow(value: unknown, levels: number): void {
+  if (typeof value !== "object" || value === null) return;
+  if (levels > 1) for (const inner of Object.values(value)) cutBelow(inner, levels - 1);
+  else for (const key of Object.keys(value)) Reflect.set(value, key, null);
 }
 
 /** Freezes a JSON value and all values in it, so that no reader of a shared value can change it. */

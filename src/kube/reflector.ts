@@ -9,7 +9,8 @@
  *
  * - The server no longer has that version (410, as a status or as an event).
  * - The server reports any other error within the stream.
- * - No event or bookmark has arrived for long. A proxy may accept watches and forward nothing.
+ * - For long, nothing has arrived and no watch has ended on time. A proxy may accept watches and
+ *   forward nothing.
  * - Continuing has failed several times in a row. A server restored from a backup does not know the
  *   version either, but may report this in another way.
  *
@@ -32,10 +33,13 @@ const BACKOFF = { minMs: 800, maxMs: 30_000 };
 /** A watch that lived this long has worked: the next failure counts as the first one. */
 const HEALTHY_WATCH_MS = 30_000;
 
-const WATCH_SECONDS_MIN = 290;
-const WATCH_SECONDS_MAX = 590;
+/** Bookmarks are not guaranteed, so only its timely end shows that a quiet watch was alive. */
+const WATCH_SECONDS_MIN = 90;
+const WATCH_SECONDS_MAX = 120;
+/** The server's clock may run faster. */
+const EARLY_END_MS = 1000;
 
-/** The API server sends bookmarks about every minute, so two have been missed by then. */
+/** The server should have ended any watch by then. */
 const INACTIVITY_MS = 150_000;
 /** The same across watches. It leaves 30 s for a list before readiness lapses (health.ts). */
 const RELIST_MS = 180_000;
@@ -94,7 +98,7 @@ export class Reflector {
     return this.#isSynced;
   }
 
-  /** Milliseconds since the last list, event or bookmark. */
+  /** Milliseconds since the last list, event, bookmark or timely end of a watch. */
   get silentForMs(): number {
     return this.#dependencies.timers.monotonicMs() - this.#lastActivityMs;
   }
@@ -165,9 +169,11 @@ export class Reflector {
   async #watch(resourceVersion: string, signal: AbortSignal): Promise<void> {
     const { client, random, timers } = this.#dependencies;
     const { type, selection } = this.#options;
+    const timeoutSeconds = randomInt(random, WATCH_SECONDS_MIN, WATCH_SECONDS_MAX + 1);
+    const endsMs = timers.monotonicMs() + timeoutSeconds * 1000 - EARLY_END_MS;
     const events = client.watch(type, selection, {
       resourceVersion,
-      timeoutSeconds: randomInt(random, WATCH_SECONDS_MIN, WATCH_SECONDS_MAX + 1),
+      timeoutSeconds,
       inactivityMs: INACTIVITY_MS,
       firstByteMs: Math.min(INACTIVITY_MS, RELIST_MS - this.silentForMs),
       signal,
@@ -179,6 +185,7 @@ export class Reflector {
       if (signal.aborted) return;
       this.#applyEvent(event);
     }
+    if (timers.monotonicMs() >= endsMs) this.#recordActivity();
   }
 
   /** Applies one event to the store. */

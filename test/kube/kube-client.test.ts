@@ -194,6 +194,20 @@ test("a read that flow control turns away is repeated, and a write is not", asyn
   expect((await failureOf(write)).code).toBe("TOO_MANY_REQUESTS");
 });
 
+test("a throttled read waits for Retry-After, or leaves a long wait to its caller", async () => {
+  const { server, client, timers } = await open();
+  for (const seconds of ["8", "20"]) {
+    const headers = { "X-Kubernetes-PF-FlowSchema-UID": "a", "Retry-After": seconds };
+    server.next("GET", (response) => response.writeHead(429, headers).end());
+  }
+  const read = failureOf(client.get(CONFIG_MAP, NAME));
+  await until(() => timers.delays().length === 2);
+  expect(Math.min(...timers.delays())).toBeGreaterThanOrEqual(8000);
+  timers.advanceSync(8200);
+  expect(await read).toMatchObject({ code: "TOO_MANY_REQUESTS", retryAfterMs: 20_000 });
+  expect(server.count("GET")).toBe(2);
+});
+
 test("row 3: a call without an answer fails with TIMEOUT", async () => {
   const { server, client, timers } = await open();
   server.next("GET", () => undefined);

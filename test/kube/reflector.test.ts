@@ -180,7 +180,7 @@ test.each([
 test("row 3: silence across two watches leads to a new list before readiness lapses", async () => {
   const watched = await watching();
   const { server, timers, reflector } = watched;
-  timers.advanceSync(140_000);
+  timers.advanceSync(80_000);
   server.endWatches();
   await until(() => server.count("WATCH") === 2 && timers.delays()[0] !== REQUEST_TIMEOUT_MS);
   timers.advanceSync(timers.delays()[0]!);
@@ -197,6 +197,39 @@ test("row 4: bookmarks keep a watch without changes alive", async () => {
     await until(() => reflector.silentForMs === 0);
   }
   expect(server.count("WATCH")).toBe(1);
+});
+
+test("row 4: quiet watches without bookmarks cause no list and no warning", async () => {
+  const warnings: string[] = [];
+  const logger: Logger = {
+    ...nullLogger,
+    child: () => logger,
+    warn: (text) => warnings.push(text),
+  };
+  const watched = await prepare(undefined, logger);
+  const { server, timers, reflector } = watched;
+  reflector.start();
+  for (let watch = 1; watch <= 10; watch += 1) {
+    await until(() => server.count("WATCH") === watch && isWatching(watched));
+    expect(reflector.silentForMs).toBe(0);
+    timers.advanceSync(Number(server.last("WATCH").query.get("timeoutSeconds")) * 1000);
+    server.endWatches();
+  }
+  await until(() => server.count("WATCH") === 11);
+  await expectAlive(watched);
+  expect([server.count("LIST"), ...warnings]).toEqual([1]);
+});
+
+test("a spec that is nested as deeply as Kubernetes allows reaches the store, cut off", async () => {
+  const watched = await watching();
+  const metadata = '{"name":"deep","namespace":"default","uid":"u","resourceVersion":"102"}';
+  const spec = `{"kept":1,"resources":${'{"a":'.repeat(9990)}1${"}".repeat(9990)}}`;
+  watched.server.write(`{"type":"ADDED","object":{"metadata":${metadata},"spec":${spec}}}\n`);
+  await until(() => watched.known().includes("deep"));
+  const stored = structuredClone(watched.reflector.store.get("default/deep")?.["spec"]);
+  expect(JSON.stringify(stored)).toBe(
+    `{"kept":1,"resources":${'{"a":'.repeat(63)}null${"}".repeat(63)}}`,
+  );
 });
 
 test("row 5: an exception in a handler is logged, and the watch continues", async () => {
@@ -283,7 +316,7 @@ test("row 8: a watch requests bookmarks and a server-side timeout", async () => 
     watch: "true",
     allowWatchBookmarks: "true",
     resourceVersion: "101",
-    timeoutSeconds: "290",
+    timeoutSeconds: "90",
   });
 });
 
