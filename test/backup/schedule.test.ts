@@ -29,6 +29,24 @@ describe("Schedule", () => {
   });
 
   test.each([
+    ["spring", "2026-03-28", ["2026-03-29T01:00", "2026-04-05T00:00", "2026-04-05T00:30"]],
+    ["autumn", "2026-10-24", ["2026-10-25T00:00", "2026-10-25T00:30", "2026-11-01T01:00"]],
+  ])("a list of times comes once on the day that the clocks change in %s", (_, from, expected) => {
+    const schedule = new Schedule("0,30 2 * * 0", "Europe/Berlin");
+    let timeMs = Date.parse(from);
+    const next = () => new Date((timeMs = schedule.nextMs(timeMs))).toISOString().slice(0, 16);
+    expect([next(), next(), next()]).toEqual(expected);
+  });
+
+  test("a rare date is valid", () => {
+    const nextMs = new Schedule("0 0 29 2 *", "UTC").nextMs(Date.UTC(2096, 2));
+    expect(nextMs).toBe(Date.UTC(2104, 1, 29));
+  });
+
+  test.each([
+    ["2999-01-09T02:00:00", "UTC", "is '2999-01-09T02:00:00': expected a cron expression"],
+    ["2001-01-09T02:00:00", "UTC", "is '2001-01-09T02:00:00': expected a cron expression"],
+    ["0 0 2 9 1 * 2999", "UTC", "expected a cron expression"],
     ["61 * * * *", "UTC", "--schedule is '61 * * * *': expected a cron expression"],
     ["0 0 30 2 *", "UTC", "--schedule is '0 0 30 2 *': this date never occurs"],
     ["@daily", "Mars/Base", "--time-zone is 'Mars/Base': expected a time zone"],

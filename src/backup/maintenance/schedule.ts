@@ -17,18 +17,24 @@ export class Schedule {
       const expected = "expected a time zone such as Europe/Berlin";
       throw new BackupError("usage", `${names.timezone} is '${timezone}': ${expected}`);
     }
+    // The library would take any text with a colon for a single date.
+    if (expression.includes(":")) throw badExpression(names.expression, expression);
     try {
-      this.#cron = new Cron(expression, { mode: "5-part", timezone });
+      this.#cron = new Cron(expression, { mode: "5-part", timezone, fixedTimeRule: "no-wildcard" });
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       throw badExpression(names.expression, expression);
     }
-    if (this.#cron.nextRun() !== null) return;
+    // Five fields name no year, so the verdict is the same from any time on.
+    if (this.nextMs(0) !== Infinity) return;
     const problem = `${names.expression} is '${expression}': this date never occurs`;
     throw new BackupError("usage", problem);
   }
 
-  /** Returns the first time after `timeMs`. An hour that the clocks repeat counts once. */
+  /**
+   * Returns the first time after `timeMs`. A time that the clocks repeat counts once, and one that
+   * they skip comes after the gap. A wildcard or step in minute or hour follows the clocks.
+   */
   nextMs(timeMs: number): number {
     return this.#cron.nextRun(new Date(timeMs))?.getTime() ?? Infinity;
   }

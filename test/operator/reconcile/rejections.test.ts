@@ -73,6 +73,13 @@ test.each([INVALID_SPECS[0], INVALID_SPECS[2], INVALID_SPECS[3]])(
   },
 );
 
+test("a window with a date is refused before that date", async () => {
+  await form();
+  world.apply({ upgrades: { window: { schedule: "2999-01-09T02:00:00", minutes: 60 } } });
+  await until("Stalled", "True/SpecRefused");
+  expect(conditionOf("Stalled").message).toContain("expected a cron expression");
+});
+
 test("a pause takes effect beside a rejected change", async () => {
   await form();
   world.apply({ ...INVALID_SPECS[0].spec, paused: true });
