@@ -31,7 +31,10 @@ function withTable(page: string, table: string): string {
 const files = new Map([
   ["manifests/monitoring/alerts.yml", asYaml(buildRulesFile(["member", "archiver", "operator"]))],
   ["manifests/monitoring/dashboard.json", `${JSON.stringify(buildDashboard(), null, 2)}\n`],
-  ["charts/ensemble-operator/rules/operator.yaml", asYaml(buildRulesFile(["operator"]))],
+  [
+    "charts/ensemble-operator/rules/operator.yaml",
+    asYaml(buildRulesFile(["operator"], { expectsTargets: true })),
+  ],
   [METRICS_PAGE, withTable(readFileSync(METRICS_PAGE, "utf8"), describeMetrics())],
 ]);
 for (const [name, text] of formatRunbookPages()) files.set(`docs/runbooks/${name}`, text);

@@ -56,6 +56,7 @@ export const ALERT_CATALOG = {
   EnsembleMemoryRunsOut: own("add memory, or delete znodes"),
   EnsembleDataFillsMemory: BY_STATUS,
   EnsembleFilesRunOut: own("stop the client that leaks connections, or raise 'ulimit -n'"),
+  EnsembleOperatorDown: BY_CLUSTER,
   EnsembleOperatorFails: BY_CLUSTER,
   EnsembleStalled: BY_CLUSTER,
   EnsembleUpgradeFailed: BY_CLUSTER,

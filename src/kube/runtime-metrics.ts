@@ -83,7 +83,7 @@ export class RuntimeMetrics implements WorkQueueObserver {
     this.#addQueueGauges(options);
     if (lease !== undefined) {
       this.#gauge("leader_election_master_status", "1 if this process is the leader", {
-        labels: { name: lease.name },
+        labels: { name: lease.name, controller },
         read: () => Number(lease.isOurs()),
       });
     }

@@ -31,8 +31,8 @@ export interface Alert {
   readonly severity: "warning" | "critical";
   /** PromQL, with `$scope` and `$group` of `scope.ts`, and the names of `thresholds.ts`. */
   readonly expression: string;
-  /** Whether the alert also fires when Prometheus has no target for an object of the operator. */
-  readonly firesWithoutTargets?: boolean;
+  /** A metric whose absence also fires the alert, in a scope that `expectsTargets`. */
+  readonly firesWithout?: string;
   /** Minutes for which the expression must hold. */
   readonly minutes: number;
   /** The condition in a few words, for lists. */

@@ -45,18 +45,21 @@ export function buildRules(
 }
 
 /** Returns the content of a rules file for these kinds of processes, of any number of ensembles. */
-export function buildRulesFile(sources: readonly AlertSource[]): object {
+export function buildRulesFile(
+  sources: readonly AlertSource[],
+  { expectsTargets = false } = {},
+): object {
   const groups = sources.map((source) => ({
     name: `ensemble-${source}s`,
-    rules: buildRules(source, plainScope(source)),
+    rules: buildRules(source, { ...plainScope(source), expectsTargets }),
   }));
   return { groups };
 }
 
-function expressionOf({ expression, firesWithoutTargets }: Alert, scope: Scope): string {
+function expressionOf({ expression, firesWithout }: Alert, scope: Scope): string {
   // Pods that are gone leave no target behind, unlike the addresses in a scrape configuration.
-  const hasAbsence = firesWithoutTargets === true && scope.ensemble !== null;
-  const whole = hasAbsence ? `(${expression}) or 0 * absent(up{$scope})` : expression;
+  const hasAbsence = firesWithout !== undefined && scope.expectsTargets;
+  const whole = hasAbsence ? `(${expression}) or 0 * absent(${firesWithout}{$scope})` : expression;
   return formatExpression(whole, scope);
 }
 

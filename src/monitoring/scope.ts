@@ -18,6 +18,8 @@ export interface Scope {
   readonly memberLabel: string;
   /** Null if the scope covers all ensembles of the sample scrape configuration. */
   readonly ensemble: EnsembleName | null;
+  /** Whether the rules are installed together with pods, so that a lack of targets is a fault. */
+  readonly expectsTargets: boolean;
 }
 
 const plainMatchers: Readonly<Record<AlertSource, string>> = {
@@ -32,13 +34,20 @@ const plainMatchers: Readonly<Record<AlertSource, string>> = {
  */
 export function plainScope(source: AlertSource): Scope {
   const matchers = plainMatchers[source];
-  return { matchers, group: "ensemble, servers", memberLabel: "instance", ensemble: null };
+  const group = "ensemble, servers";
+  return { matchers, group, memberLabel: "instance", ensemble: null, expectsTargets: false };
 }
 
 /** Returns the scope of the pods behind a Service that a ServiceMonitor selects. */
 export function serviceScope(ensemble: EnsembleName, service: string): Scope {
   const matchers = `namespace="${ensemble.namespace}",service="${service}"`;
-  return { matchers, group: "namespace, service", memberLabel: "pod", ensemble };
+  return {
+    matchers,
+    group: "namespace, service",
+    memberLabel: "pod",
+    ensemble,
+    expectsTargets: true,
+  };
 }
 
 /** Replaces the placeholders of an expression. */

@@ -134,6 +134,12 @@ const schedule = (phase: string, lastVerifiedTime: string | null, more = {}) => 
 };
 
 const IN_A_CLUSTER: Record<string, readonly [Partial<ClusterState>, RegExp]> = {
+  EnsembleOperatorDown: [
+    {
+      operator: { isRunning: false, lease: "system/lease", advice: "The operator is not running" },
+    },
+    /operator is not running/u,
+  ],
   EnsembleOperatorFails: [
     { conditions: [buildCondition("Stalled", "OperatorFails", "", context)] },
     /Reconciling this ensemble has failed/u,

@@ -72,7 +72,7 @@ test("the operator becomes leader, reports it, and releases the lease when it st
   const origin = `http://127.0.0.1:${port}`;
   await eventually("it is ready", async () => (await read(`${origin}/readyz`)) === "200 ok\n");
   expect(await read(`${origin}/healthz`)).toBe("200 ok\n");
-  const leads = 'leader_election_master_status{name="ensemble-operator"} 1';
+  const leads = 'leader_election_master_status{name="ensemble-operator",controller="ensemble"} 1';
   await eventually("it leads", async () => (await read(`${origin}/metrics`)).includes(leads));
   const lists = server.requests.filter(({ verb }) => verb === "LIST");
   expect(lists.length).toBeGreaterThan(5);

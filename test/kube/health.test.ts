@@ -155,7 +155,7 @@ test("RuntimeMetrics reports the queue and the client under controller-runtime's
     'workqueue_queue_duration_seconds_sum{name="ensemble",controller="ensemble"} 6',
     'workqueue_work_duration_seconds_count{name="ensemble",controller="ensemble"} 3',
     `rest_client_requests_total{host="${host}",method="GET",code="404"} 1`,
-    'leader_election_master_status{name="ensemble-operator"} 1',
+    'leader_election_master_status{name="ensemble-operator",controller="ensemble"} 1',
   ]) {
     expect(text).toContain(`${line}\n`);
   }

@@ -2,6 +2,19 @@
 groups:
   - name: ensemble-operators
     rules:
+      - alert: EnsembleOperatorDown
+        expr: (max without (job, instance, pod) (leader_election_master_status{controller="ensemble"}) == 0) or 0 * absent(leader_election_master_status{controller="ensemble"})
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: No Ensemble operator leads
+          description: |-
+            Members keep serving. But no Ensemble is scaled, healed, upgraded or restored, no certificate is renewed, and the operator's other alerts are silent.
+            First step: See whether the operator's pods run, and who holds the Lease.
+              kubectl get pods -n {{ $labels.namespace }} -l app.kubernetes.io/name=ensemble-operator
+              kubectl get leases -n {{ $labels.namespace }}
+            Runbook: ensemble runbook EnsembleOperatorDown{{ with $labels.pod }} --pod {{ . }}{{ end }}
       - alert: EnsembleOperatorFails
         expr: increase(controller_runtime_reconcile_errors_total{controller="ensemble"}[10m]) > 0
         for: 15m

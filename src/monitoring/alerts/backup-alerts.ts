@@ -17,7 +17,7 @@ const notArchived: Alert = {
     "up{$scope} unless " +
     "(ensemble_backup_following{$scope} == 1 unless " +
     "ensemble_backup_lag_seconds{$scope} > $<archiveLagSeconds>)",
-  firesWithoutTargets: true,
+  firesWithout: "up",
   minutes: 10,
   condition: "an archiver is down, disconnected, or more than a minute behind",
   summary: "New transactions of $ensemble are not archived",

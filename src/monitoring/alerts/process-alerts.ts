@@ -114,6 +114,58 @@ const filesRunOut: Alert = {
   pages: ["security/limits.md"],
 };
 
+const OPERATOR_PODS = "-n $NS -l app.kubernetes.io/name=ensemble-operator";
+
+const operatorDown: Alert = {
+  name: "EnsembleOperatorDown",
+  source: "operator",
+  severity: "warning",
+  expression: "max without (job, instance, pod) (leader_election_master_status{$scope}) == 0",
+  firesWithout: "leader_election_master_status",
+  // Shorter than the five minutes between the starts of a crashing pod, which may lead briefly.
+  minutes: 3,
+  condition: "no operator leads",
+  summary: "No Ensemble operator leads",
+  meaning:
+    "No replica of the operator holds its Lease. With the rules of the operator's chart, the " +
+    "alert also fires if Prometheus scrapes no replica.",
+  impact:
+    "Members keep serving. But no Ensemble is scaled, healed, upgraded or restored, no " +
+    "certificate is renewed, and the operator's other alerts are silent.",
+  diagnosis: [
+    {
+      text: "See whether the operator's pods run, and who holds the Lease.",
+      kubernetes: [`kubectl get pods ${OPERATOR_PODS}`, "kubectl get leases -n $NS"],
+    },
+    {
+      text: "Read why they cannot hold it.",
+      kubernetes: [
+        `kubectl logs ${OPERATOR_PODS} --tail=200 | grep -E 'renew the lease|Lost leadership'`,
+      ],
+    },
+  ],
+  mitigation: [
+    {
+      text:
+        "No pod runs: scale the Deployment up, or fix what its Events name. After OOMKilled, " +
+        "raise the chart's `resources.limits.memory`.",
+      kubernetes: [`kubectl describe pods ${OPERATOR_PODS}`],
+    },
+    { text: "The error is Forbidden: let the operator's Role get, create and update its Lease." },
+    {
+      text:
+        "The error is a timeout or status 429, or names a webhook: fix the API server, its flow " +
+        "control or that webhook. A replica then leads within 20 seconds.",
+    },
+    {
+      text:
+        "The Lease has a holder that renews it: Prometheus does not scrape the operator's " +
+        "Service. Set the chart's `metrics.serviceMonitor` and `metrics.labels`.",
+    },
+  ],
+  pages: ["kubernetes/operator.md"],
+};
+
 const operatorFails: Alert = {
   name: "EnsembleOperatorFails",
   source: "operator",
@@ -205,5 +257,5 @@ const upgradeFailed: Alert = {
 
 export const processAlerts = [
   ...[memoryRunsOut, dataFillsMemory, filesRunOut],
-  ...[operatorFails, stalled, upgradeFailed],
+  ...[operatorDown, operatorFails, stalled, upgradeFailed],
 ];

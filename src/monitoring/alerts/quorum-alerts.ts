@@ -18,7 +18,7 @@ const noLeader: Alert = {
   source: "member",
   severity: "critical",
   expression: `sum by ($group) (up{$scope}) unless on ($group) ${LEADERS}`,
-  firesWithoutTargets: true,
+  firesWithout: "up",
   minutes: 1,
   condition: "no member reports being the leader",
   summary: "$ensemble has no reachable leader; members up: {{ $value }}",

@@ -24,9 +24,9 @@ async function start(port: number, args: readonly string[], env = {}) {
 }
 
 /** Starts an operator on a fake API server. */
-async function startOperator() {
-  const api = await FakeApiServer.start();
-  onTestFinished(() => api.close());
+async function startOperator(election = "--no-leader-elect", shared?: FakeApiServer) {
+  const api = shared ?? (await FakeApiServer.start());
+  if (shared === undefined) onTestFinished(() => api.close());
   const kubeconfig = path.join(temporaryFolder(), "kubeconfig");
   const config = {
     clusters: [{ name: "fake", cluster: { server: api.url, "insecure-skip-tls-verify": true } }],
@@ -36,7 +36,7 @@ async function startOperator() {
   };
   writeFileSync(kubeconfig, JSON.stringify({ apiVersion: "v1", kind: "Config", ...config }));
   const [port] = (await findFreePorts(1)) as [number];
-  const flags = ["--no-leader-elect", `--health-port=${port}`, `--metrics-port=${port}`];
+  const flags = [election, `--health-port=${port}`, `--metrics-port=${port}`];
   const args = [ENTRY_POINT, "operator", "--image=ensemble:1.0.0", ...flags];
   return { api, port, ...(await start(port, args, { KUBECONFIG: kubeconfig })) };
 }
@@ -141,6 +141,28 @@ describeWithPrometheus("Alerts beside the servers", () => {
       if (round === 0) recording.expectFiring();
     }
     recording.expectFiring(["EnsembleOperatorFails", 1]);
+    await recording.replay();
+  });
+
+  test("report that no operator leads, also when all of its pods are gone", async () => {
+    const leads = 'leader_election_master_status{name="ensemble-operator",controller="ensemble"}';
+    const election = "--lease-namespace=system";
+    const leader = await startOperator(election);
+    await leader.until(leads, (value) => value === 1);
+    const standby = await startOperator(election, leader.api);
+    await standby.until(leads, (value) => value === 0);
+    const addresses = [leader, standby].map(({ port }) => `127.0.0.1:${port}`);
+    const recording = await Recording.start(addresses, { source: "operator" });
+
+    leader.api.refuses = ({ verb }) =>
+      verb === "PUT" ? { code: 403, reason: "Forbidden", message: "no" } : null;
+    await leader.until("up", (value) => value === 0);
+    await recording.hold(2);
+    recording.expectFiring();
+    await recording.hold(2);
+    recording.expectFiring("EnsembleOperatorDown");
+    recording.loseTargets(10);
+    recording.expectFiringOnKubernetes("EnsembleOperatorDown");
     await recording.replay();
   });
 

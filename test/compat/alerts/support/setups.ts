@@ -44,7 +44,10 @@ export const SETUPS = [plain, kubernetes];
 /** Returns the spec of the PrometheusRule for the Ensemble `prod/demo`. */
 function operatorRules(source: AlertSource): unknown {
   if (source === "operator") {
-    return load(readFileSync("charts/ensemble-operator/rules/operator.yaml", "utf8"));
+    // The chart's template narrows the rules to its release in this way.
+    const text = readFileSync("charts/ensemble-operator/rules/operator.yaml", "utf8");
+    const own = '{namespace="prod",service="demo-operator",';
+    return load(text.replaceAll("{controller=", `${own}controller=`));
   }
   const owner = ownerWith({ metrics: { rules: { enabled: true } } });
   if (source === "member") return buildPrometheusRule(owner)!.spec;
