@@ -4,7 +4,7 @@ import { LIMITS } from "../../health/index.ts";
 import { CONDITIONS, type Condition } from "../api/conditions.ts";
 import type { ClusterState, PlacedPod, ScheduleState } from "./cluster-state.ts";
 import type { MemberRow } from "./member-rows.ts";
-import { adviseOnColocation, adviseOnLostNode } from "./placement-advice.ts";
+import { adviseOnColocation, adviseOnLostNode, adviseOnUnschedulable } from "./placement-advice.ts";
 import { findFault, severityOf } from "./condition-severity.ts";
 
 const IMAGE_STATES = ["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"];
@@ -36,7 +36,9 @@ export function chooseNextStep(
     ? `Reconciliation is paused. To resume: ${turnOff("paused")}`
     : null;
   if (state.isHibernated) return noOperator ?? resume ?? `To start it: ${turnOff("hibernated")}`;
-  const [ofPod = null] = (state.pods ?? []).flatMap((pod) => adviseOnPod(pod, state) ?? []);
+  const [ofPod = null] = (state.pods ?? []).flatMap(
+    (pod) => adviseOnPod(pod, state, members) ?? [],
+  );
   const ofNode = noOperator === null && resume === null ? adviseOnLostNode(state, members) : null;
   const ofUpgrade = state.conditions.some(({ reason }) => reason === "UpgradeFailed")
     ? `${ofPod ?? "The upgrade has failed"}\n${ROLL_BACK}`
@@ -85,10 +87,14 @@ function adviseOnMembers(
   return unhealthy[0] === undefined ? null : `Read the log of ${unhealthy[0].pod}: ${logs}`;
 }
 
-function adviseOnPod(pod: PlacedPod, { name, namespace }: ClusterState): string | null {
+function adviseOnPod(
+  pod: PlacedPod,
+  state: ClusterState,
+  members: readonly MemberRow[],
+): string | null {
+  if (pod.state === "Unschedulable") return adviseOnUnschedulable(pod, state, members);
+  const { name, namespace } = state;
   const describe = `kubectl describe pod ${pod.name} -n ${namespace}`;
-  if (pod.state === "Unschedulable")
-    return `${pod.name} is unschedulable. Add capacity, or uncordon a node: ${describe}`;
   if (pod.failedContainer !== null) {
     const { name: container, trouble, detail } = pod.failedContainer;
     const log = `kubectl logs ${pod.name} -n ${namespace} -c ${container}`;

@@ -1,7 +1,9 @@
-/** What `status` says about lost nodes, and about a majority in one node or zone. */
+/** What `status` says about lost nodes, unschedulable pods, and a majority in one node or zone. */
 import type { Condition } from "../api/conditions.ts";
+import { VOTERS_MIN } from "../plan/capacity.ts";
+import { componentOf } from "../plan/ensemble-view.ts";
 import { WAITS_FOR_ROOM } from "../plan/node-conditions.ts";
-import type { ClusterState } from "./cluster-state.ts";
+import type { ClusterState, PlacedPod } from "./cluster-state.ts";
 import { NODE_LOST, type MemberRow } from "./member-rows.ts";
 
 /** Returns the condition that reports a majority in one failure domain, if any. */
@@ -25,6 +27,36 @@ export function adviseOnLostNode(
   const lacksRoom = state.conditions.some(({ message }) => message.includes(WAITS_FOR_ROOM));
   if (lacksRoom) return `Bring back ${back}, or add a node with room for ${lost.pod}`;
   return `Bring back ${back}, or replace its member now: ${moveCommand(state, lost)}`;
+}
+
+/** The words of the scheduler's versions for a node that a bound volume rules out. */
+const VOLUME_CONFLICTS = [
+  "volume node affinity conflict",
+  "PersistentVolume's node affinity",
+  "no available volume zone",
+  "[VolumeBinding]",
+  "filtered out by the prefilter result",
+];
+
+/** Returns the step for a pod that no node takes. */
+export function adviseOnUnschedulable(
+  pod: PlacedPod,
+  state: ClusterState,
+  members: readonly MemberRow[],
+): string {
+  const describe = `kubectl describe pod ${pod.name} -n ${state.namespace}`;
+  if (!VOLUME_CONFLICTS.some((words) => pod.detail?.includes(words)))
+    return `${pod.name} is unschedulable. Add capacity, or uncordon a node: ${describe}`;
+  const stay =
+    `${pod.name} is unschedulable, and its volume ties it to a node or zone. ` +
+    "Uncordon or make room there";
+  // A move starts only while all other voters serve.
+  const voters = members.filter(({ id }) => componentOf(id) === "members");
+  const canMove =
+    voters.length >= VOTERS_MIN && voters.every(({ id, isWell }) => isWell || id === pod.id);
+  return canMove
+    ? `${stay}, or give it a new volume elsewhere: ${moveCommand(state, { pod: pod.name })}`
+    : `${stay}: ${describe}`;
 }
 
 /** Returns the step for a majority in one failure domain; null if there is none. */

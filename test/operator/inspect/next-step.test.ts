@@ -30,8 +30,8 @@ const crashing = (reason: string) =>
   container({ waiting: { reason: "CrashLoopBackOff" } }, { terminated: { exitCode: 137, reason } });
 
 /** Returns the verdict for two ready pods and a third with `status`. */
-function look(status: object, more: Partial<ClusterState> = {}) {
-  const pods = [ready, ready, status].flatMap((each, ordinal) => {
+function look(status: object, more: Partial<ClusterState> = {}, second: object = ready) {
+  const pods = [ready, second, status].flatMap((each, ordinal) => {
     const metadata = { name: `zk-${ordinal}`, uid: "u", resourceVersion: "1" };
     const pod = readMemberPod({ apiVersion: "v1", kind: "Pod", metadata, status: each });
     return pod === null ? [] : { ...pod, zone: ordinal < 2 ? "near" : "far" };
@@ -142,4 +142,28 @@ test("a member's JSON state keeps its released value, and the table has the labe
   const live = { members: [{ id: 1, problem: "cannotDial" }] };
   const [row] = joinMembers(ensemble, null, live as never);
   expect([row!.state, describeState(row!)]).toEqual(["cut off", "partitioned"]);
+});
+
+const unschedulable = (reason: string) => {
+  const message = `0/3 nodes are available: 1 node(s) were unschedulable, 2 ${reason}.`;
+  return {
+    conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable", message }],
+  };
+};
+
+test.each([
+  "node(s) had volume node affinity conflict",
+  "node(s) didn't match PersistentVolume's node affinity",
+  "node(s) didn't satisfy plugin(s) [VolumeBinding]",
+])("a pod that its volume keeps from other nodes can be moved: %s", (reason) => {
+  const { next } = look(unschedulable(reason));
+  expect(next).toContain("kubectl ensemble move zk -n prod --member zk-2");
+  expect(next).not.toContain("Add capacity");
+});
+
+test("no move is named where capacity helps, or where it would not start", () => {
+  expect(look(unschedulable("Insufficient cpu")).next).toContain("Add capacity");
+  const tied = unschedulable("node(s) had volume node affinity conflict");
+  const { next } = look(tied, {}, container({ running: {} }));
+  expect(next).toContain("Uncordon or make room there: kubectl describe pod zk-2");
 });
