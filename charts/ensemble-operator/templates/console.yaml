@@ -72,7 +72,7 @@ metadata:
 spec:
   selector: {{- include "ensemble-console.selector" . | nindent 4 }}
   ports:
-  - { name: http, port: 2180, targetPort: http, protocol: TCP }
+  - { name: http, port: 2180, targetPort: http, protocol: TCP, appProtocol: http }
 {{- if (.Values.console.networkPolicy).enabled }}
 ---
 apiVersion: networking.k8s.io/v1

@@ -9,7 +9,7 @@ metadata:
 spec:
   selector: {{- include "ensemble-operator.selector" . | nindent 4 }}
   ports:
-  - { name: http, port: 8080, targetPort: http, protocol: TCP }
+  - { name: http, port: 8080, targetPort: http, protocol: TCP, appProtocol: http }
 {{- if .Values.metrics.serviceMonitor }}
 ---
 apiVersion: monitoring.coreos.com/v1

@@ -60,11 +60,17 @@ export function buildAliases(owner: Owner): SpecObject[] {
  * It is empty during an import, and shows then that the operator may write it.
  *
  * @param address - of the Service for clients, which outlives every pod.
+ * @param isOwned - whether the Service of these names is the ensemble's. Another gets no endpoints.
  */
-export function buildPodAliases(owner: Owner, address: string | undefined): KubeObject | null {
+export function buildPodAliases(
+  owner: Owner,
+  address: string | undefined,
+  isOwned: boolean,
+): KubeObject | null {
   const { metadata, spec } = owner.ensemble;
   const { podAliases, client } = spec.service;
   if (podAliases === undefined || address === undefined) return null;
+  if (haveBegun(owner) && !isOwned) return null;
   const hosts = haveBegun(owner) ? podAliases.hosts : [];
   return buildChild(owner, {
     apiVersion: "discovery.k8s.io/v1",
@@ -76,7 +82,7 @@ export function buildPodAliases(owner: Owner, address: string | undefined): Kube
     },
     content: {
       addressType: address.includes(":") ? "IPv6" : "IPv4",
-      ports: [{ name: "client", port: client.port, protocol: "TCP" }],
+      ports: [{ name: "client", port: client.port, protocol: "TCP", appProtocol: "tcp" }],
       endpoints: hosts.map((hostname) => {
         return { hostname, addresses: [address], conditions: { ready: true } };
       }),

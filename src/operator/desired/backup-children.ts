@@ -30,6 +30,7 @@ import { childMetadata, type Labels, type Parent } from "./child.ts";
 import { membersDomain } from "./member-names.ts";
 import { LOCAL_VOLUMES } from "./pod-template.ts";
 import { archiverTlsArgs, dialsTls, offerTlsArgs } from "./tls.ts";
+import { port } from "./services.ts";
 
 const BACKUP_WAIT_SECONDS_MAX = 60;
 
@@ -315,7 +316,8 @@ export function buildOffer(
       metadata: { ...metadataOf(owner, instance), name: serviceName(instance) },
       spec: {
         selector: backupLabels(instance),
-        ports: [{ name: "http", port: BACKUP_PORT, targetPort: "http", protocol: "TCP" }],
+        // Members may fetch the data with TLS, so a mesh must not go by the port's name.
+        ports: [port("http", BACKUP_PORT, "tcp")],
       },
     },
   ];

@@ -9,6 +9,7 @@ import { archiverName, metadataOf, serviceName, type BackupOwner } from "./backu
 import { BACKUP_PORT, backupLabels } from "./backup-pods.ts";
 import type { Labels } from "./child.ts";
 import { MONITORING_API } from "./monitoring.ts";
+import { port } from "./services.ts";
 
 /** Returns the Service by which Prometheus finds the archiver. */
 export function buildArchiverService(owner: BackupOwner<ScheduleSpec>): object {
@@ -20,7 +21,7 @@ export function buildArchiverService(owner: BackupOwner<ScheduleSpec>): object {
     spec: {
       clusterIP: "None",
       selector: backupLabels(name),
-      ports: [{ name: "metrics", port: BACKUP_PORT, targetPort: "http", protocol: "TCP" }],
+      ports: [{ ...port("metrics", BACKUP_PORT, "http"), targetPort: "http" }],
     },
   };
 }

@@ -64,7 +64,7 @@ function buildMembersService(owner: Owner, clientPort: number): SpecObject {
           port("client", clientPort),
           port("quorum", MEMBER_PORTS.quorum),
           port("election", MEMBER_PORTS.election),
-          port("metrics", MEMBER_PORTS.metrics),
+          port("metrics", MEMBER_PORTS.metrics, "http"),
         ],
         ...familyFields(owner),
       },
@@ -142,7 +142,10 @@ function loadBalancerFields(spec: ClientServiceSpec | ExternalServiceSpec): obje
   };
 }
 
-/** Returns a port that names its target port, so that a Service need not know the number. */
-export function port(name: string, number: number): object {
-  return { name, port: number, targetPort: name, protocol: "TCP" };
+/**
+ * Returns a port that names its target port, so that a Service need not know the number. A service
+ * mesh reads `appProtocol`, and passes `tcp` through unchanged, with or without TLS.
+ */
+export function port(name: string, number: number, appProtocol: "tcp" | "http" = "tcp"): object {
+  return { name, port: number, targetPort: name, protocol: "TCP", appProtocol };
 }

@@ -62,7 +62,14 @@ describe("buildServices()", () => {
       type: "LoadBalancer",
       selector: MEMBERS,
       ports: [
-        { name: "client", port: 2182, targetPort: "client", protocol: "TCP", nodePort: 30_181 },
+        {
+          name: "client",
+          port: 2182,
+          targetPort: "client",
+          protocol: "TCP",
+          appProtocol: "tcp",
+          nodePort: 30_181,
+        },
       ],
       loadBalancerClass: "internal",
       loadBalancerSourceRanges: ["10.0.0.0/8"],

@@ -73,6 +73,18 @@ test.each([undefined, "other"])("a Service with the successor %s stays unchanged
   expect(service("old")).toBe(before);
 });
 
+test("a foreign Service for podAliases gets no endpoints, and loses earlier ones", async () => {
+  await takeOver();
+  await world.stopOperators();
+  world.server.remove("services", "old-headless");
+  put("old-headless");
+  world.startOperator();
+  await world.until(() => world.condition("Degraded") === "True/NameTaken");
+  expect(endpoints()).toBeUndefined();
+  world.server.remove("services", "old-headless");
+  await world.until(() => endpoints()?.length === 2);
+});
+
 test("a deleted alias comes back with its address, and one that is not wanted goes", async () => {
   await takeOver();
   await world.until(() => world.condition("Ready") === "True/AsWanted");

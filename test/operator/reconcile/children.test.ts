@@ -228,3 +228,28 @@ test("an ensemble without monitoring needs no right to it", async () => {
 function isMembersService(body: Json): boolean {
   return (body["metadata"] as Json)["name"] === "zk-members";
 }
+
+test("Services get their appProtocol in place, and no member restarts for it", async () => {
+  world = await World.open();
+  world.apply({});
+  world.startOperator();
+  await world.until(isReady);
+  await world.stopOperators();
+  for (const service of world.server.all("services")) {
+    const spec = service["spec"] as { ports: Json[] };
+    const ports = spec.ports.map(({ appProtocol: _, ...port }) => port);
+    world.server.patch("services", service, { spec: { ...spec, ports } });
+  }
+  const before = [uidsOf("pods"), uidsOf("services"), world.server.all("statefulsets")];
+  const protocolsOf = (name: string) =>
+    (world.server.get("services", name)!["spec"] as { ports: Json[] }).ports
+      .map((port) => `${String(port["name"])}=${String(port["appProtocol"])}`)
+      .join(" ");
+  world.startOperator();
+  await world.until(
+    () => protocolsOf("zk-members") === "client=tcp quorum=tcp election=tcp metrics=http",
+  );
+  await world.until(isReady);
+  expect(protocolsOf("zk")).toBe("client=tcp");
+  expect([uidsOf("pods"), uidsOf("services"), world.server.all("statefulsets")]).toEqual(before);
+});

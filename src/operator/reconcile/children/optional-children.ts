@@ -86,10 +86,11 @@ async function findWrites(
     .filter((one) => !isRequired(one, ensemble) && !tools.applied.isApplied(one, liveOf(live, one)))
     .map((child): Write => [child, () => putChild(child, liveOf(live, child), tools)]);
   const removals = surplus.map((child): Write => [child, () => deleteChild(child, tools)]);
-  const slices = buildSlices(observation);
-  const unwatched = [...buildMonitoring(owner), ...slices];
+  const unwatched = [...buildMonitoring(owner), ...buildSlices(observation)];
   const hasSlice =
-    slices.length > 0 || memory.unwatched.has(ENDPOINT_SLICE.kind) || surplus.some(isForPodAliases);
+    ensemble.spec.service.podAliases !== undefined ||
+    memory.unwatched.has(ENDPOINT_SLICE.kind) ||
+    surplus.some(isForPodAliases);
   const reports = (hasSlice ? UNWATCHED : MONITORING).flatMap(({ kind, group, version }) => {
     const { name, namespace = "" } = object.metadata;
     const manifest = unwatched.find((child) => child.kind === kind);
@@ -141,10 +142,12 @@ function unlessForbidden(error: unknown): undefined {
 }
 
 function buildSlices({ ensemble, object, live }: Observation): Manifest[] {
-  const service = live.optional.find(
-    ({ kind, metadata }) => kind === "Service" && metadata.name === ensemble.metadata.name,
-  );
+  const findService = (name: string | undefined): KubeObject | undefined =>
+    live.optional.find(({ kind, metadata }) => kind === "Service" && metadata.name === name);
+  const service = findService(ensemble.metadata.name);
   const { clusterIP } = (service?.["spec"] ?? {}) as { readonly clusterIP?: string };
-  const slice: object | null = buildPodAliases({ ensemble, uid: object.metadata.uid }, clusterIP);
+  const isOwned = findService(ensemble.spec.service.podAliases?.service) !== undefined;
+  const owner = { ensemble, uid: object.metadata.uid };
+  const slice: object | null = buildPodAliases(owner, clusterIP, isOwned);
   return slice === null ? [] : [slice as Manifest];
 }
