@@ -2163,19 +2163,19 @@ spec:
                   format: int32
                 connectString:
                   type: string
-                  maxLength: 65536
+                  maxLength: 131072
                   description: >-
                     The connection string for clients in the cluster: the DNS names of all members.
                     The ConfigMap NAME-connection has it as ENSEMBLE_SERVER.
                 tlsConnectString:
                   type: string
-                  maxLength: 65536
+                  maxLength: 131072
                   description: >-
                     The same for TLS clients, as ENSEMBLE_TLS_SERVER; absent without TLS. It is the
                     client Service if the certificate lacks the members' names.
                 externalConnectString:
                   type: string
-                  maxLength: 65536
+                  maxLength: 131072
                   description: >-
                     The connection string for clients outside the cluster, from
                     spec.service.external.advertisedHost. Absent until all members can serve them.
@@ -2346,7 +2346,7 @@ spec:
                       format: int32
                     image:
                       type: string
-                      maxLength: 512
+                      maxLength: 1024
                       description: The image of the pods.
                     configHash:
                       type: string

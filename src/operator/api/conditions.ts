@@ -315,8 +315,19 @@ export function buildCondition<T extends ConditionType>(
     observedGeneration: generation,
     lastTransitionTime: now,
     reason,
-    message,
+    message: fitMessage(message),
   };
+}
+
+/** Messages quote users' text, and Kubernetes rejects a whole status for one that is too long. */
+const MESSAGE_LENGTH_MAX = 4096;
+
+/** Returns the message for a condition of any kind, without its middle if it is too long. */
+export function fitMessage(message: string): string {
+  if (message.length <= MESSAGE_LENGTH_MAX) return message;
+  // The end of a message says what to do.
+  const end = message.slice(-MESSAGE_LENGTH_MAX / 4);
+  return `${message.slice(0, MESSAGE_LENGTH_MAX - end.length - 1)}…${end}`.toWellFormed();
 }
 
 /**

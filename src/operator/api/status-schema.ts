@@ -63,7 +63,7 @@ const TARGET = open(
     generation: required(int64("Its metadata.generation.")),
     replicas: required(int32("Voting members.")),
     observers: required(int32("Members without a vote.")),
-    image: line("The image of the pods."),
+    image: line("The image of the pods.", 1024),
     configHash: line("A digest of the members' settings."),
     latchedAt: required(time("Since when the operator has been working towards it.")),
   },
@@ -151,17 +151,17 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   connectString: line(
     "The connection string for clients in the cluster: the DNS names of all members. The " +
       "ConfigMap NAME-connection has it as ENSEMBLE_SERVER.",
-    2 ** 16,
+    2 ** 17,
   ),
   tlsConnectString: line(
     "The same for TLS clients, as ENSEMBLE_TLS_SERVER; absent without TLS. It is the client " +
       "Service if the certificate lacks the members' names.",
-    2 ** 16,
+    2 ** 17,
   ),
   externalConnectString: line(
     "The connection string for clients outside the cluster, from " +
       "spec.service.external.advertisedHost. Absent until all members can serve them.",
-    2 ** 16,
+    2 ** 17,
   ),
   replicas: int32("Voting members that exist."),
   readyReplicas: int32("Voting members that are ready."),

@@ -1,7 +1,7 @@
 /** Reads and writes the status of the kinds in `api/kinds.ts`. */
 import type { EventNote, KubeClient, KubeObject, ResourceType } from "../../kube/index.ts";
 import type { PhaseStatus, RecoveryPointStatus } from "../api/backup-status.ts";
-import type { ConditionStatus } from "../api/conditions.ts";
+import { fitMessage, type ConditionStatus } from "../api/conditions.ts";
 import { KINDS } from "../api/kinds.ts";
 import { canonicalJson } from "./canonical-json.ts";
 import { FIELD_MANAGER } from "./resources.ts";
@@ -39,7 +39,8 @@ export function readStatus(object: KubeObject): PhaseStatus & RecoveryPointStatu
 /** Returns the warning Event for a report; null if the status already has that message. */
 export function warningOf(object: KubeObject, next: Report): EventNote | null {
   const { phase, message, isWarning = STALLED.includes(phase) } = next;
-  if (!isWarning || readStatus(object).conditions?.[0]?.message === message) return null;
+  if (!isWarning || readStatus(object).conditions?.[0]?.message === fitMessage(message))
+    return null;
   const reason = next.hasFailed ? "OperatorFails" : phase === "Archiving" ? "UpkeepFailed" : phase;
   return { type: "Warning", reason, action: "Reconcile", note: message };
 }
@@ -72,7 +73,8 @@ export async function report(
   const stamp = (one: ReportedCondition) => {
     const old = conditions.find(({ type, status }) => type === one.type && status === one.status);
     const lastTransitionTime = old?.lastTransitionTime ?? now;
-    return { ...one, observedGeneration: generation ?? 0, lastTransitionTime };
+    const message = fitMessage(one.message);
+    return { ...one, message, observedGeneration: generation ?? 0, lastTransitionTime };
   };
   const built = Object.entries(truths).map(([type, isTrue]) =>
     stamp({ type, status: isTrue ? "True" : "False", reason: phase, message }),

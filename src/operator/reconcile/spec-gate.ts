@@ -1,7 +1,7 @@
 /**
  * Decides which spec an ensemble is reconciled with. A new spec takes effect only if it is valid,
- * its files exist, and the API server accepts its objects in a dry run. Until then the operator
- * continues with `status.acceptedSpec`.
+ * it and its objects can be stored, its files exist, and the API server accepts its objects in a
+ * dry run. Until then the operator continues with `status.acceptedSpec`.
  */
 import { JOB, KubeError, STATEFUL_SET, type KubeObject, type Manifest } from "../../kube/index.ts";
 import { readAccepted, readEnsemble, readFields, withAcceptedSpec } from "../api/index.ts";
@@ -18,6 +18,7 @@ import { compareChildren, isRequired, liveOf } from "./children/live-children.ts
 import type { Rejection, Subject } from "./children/live-children.ts";
 import { buildProbe } from "./children/probes.ts";
 import type { Observation } from "./observe/observe.ts";
+import { findChildExcess, findGrantsExcess, findSpecExcess } from "./size-limits.ts";
 import { findUnsupported } from "./unsupported.ts";
 import { wantedOf } from "./wanted.ts";
 
@@ -38,14 +39,15 @@ export class SpecGate {
   /** @throws OperatorError if the spec is invalid, and there is nothing to continue with. */
   choose(object: KubeObject, domain: string | null): Pick<Subject, "ensemble" | "rejection"> {
     if (isBeingDeleted(object)) return { ensemble: readAccepted(object), rejection: null };
-    const latest = validate(object, domain);
+    const latest = validateLatest(object, domain);
     if (!(latest instanceof OperatorError)) {
       const rejection = this.#verdict?.spec === specOf(object) ? this.#verdict.rejection : null;
       const accepted = rejection === null ? latest : validate(withAcceptedSpec(object), domain);
       return { ensemble: accepted instanceof OperatorError ? latest : accepted, rejection };
     }
     const rejection = { reason: "SpecRefused", message: latest.problems.join("; ") } as const;
-    const accepted = validate(withAcceptedSpec(object), domain);
+    const fallback = withAcceptedSpec(object);
+    const accepted = fallback === object ? latest : validate(fallback, domain);
     if (!(accepted instanceof OperatorError)) return { ensemble: accepted, rejection };
     const ensemble = readFields(object, object.metadata.name);
     if (ensemble.status?.phase === undefined) throw latest;
@@ -73,6 +75,15 @@ export class SpecGate {
 
 function specOf(object: KubeObject): string {
   return JSON.stringify(object["spec"] ?? {});
+}
+
+/** Sizes are checked only once: a spec that is in the status evidently fits. */
+function validateLatest(object: KubeObject, domain: string | null): Ensemble | OperatorError {
+  const latest = validate(object, domain);
+  const spec = specOf(object);
+  if (latest instanceof OperatorError || spec === latest.status?.acceptedSpec) return latest;
+  const excess = findSpecExcess(spec) ?? findGrantsExcess(latest);
+  return excess === null ? latest : new OperatorError("UNSUPPORTED_CHANGE", excess);
 }
 
 function validate(object: KubeObject, domain: string | null): Ensemble | OperatorError {
@@ -103,15 +114,21 @@ async function dryRun(observation: Observation, tools: WriterTools): Promise<Rej
   // Before 1.34, Kubernetes validates the pod template of a Job, but not of a StatefulSet.
   const sample =
     changed.length === 0 ? [] : [buildProbe(observation, SAMPLE_PROBE, ensemble.spec.podTemplate)];
-  for (const child of [...changed, ...buildReplacements(observation), ...sample]) {
+  const replacements = buildReplacements(observation);
+  const isFirstSpec = ensemble.status?.acceptedSpec === undefined;
+  const [excess] = [...compared.wanted, ...replacements].flatMap(
+    (one) => findChildExcess(one) ?? [],
+  );
+  if (excess !== undefined)
+    return { reason: "SpecRefused", message: excess, allowsOnlyRepairs: isFirstSpec };
+  for (const child of [...changed, ...replacements, ...sample]) {
     const verb = changed.includes(child) ? "apply" : "create";
     try {
       await tools.client.dryRun(verb, childType(child), child, FIELD_MANAGER);
     } catch (error) {
       const rejection = rejectionOf(child, error);
       if (rejection === null) continue;
-      const hasNoFallback =
-        ensemble.status?.phase === "Running" && ensemble.status.acceptedSpec === undefined;
+      const hasNoFallback = isFirstSpec && ensemble.status?.phase === "Running";
       return { ...rejection, allowsOnlyRepairs: hasNoFallback && rejection.reason !== "Waiting" };
     }
   }

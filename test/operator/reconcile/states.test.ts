@@ -131,6 +131,10 @@ const STATES: Record<string, State> = {
     enter: ({ want }) => want({ podTemplate: { affinity: { podAntiAffinity: "zone" } } }),
     ...{ ensemble: ["SpecRefused", true], ...SERVING },
   },
+  "spec too large": {
+    enter: ({ want }) => want({ podTemplate: { dnsConfig: { searches: ["a".repeat(600_000)] } } }),
+    ...{ ensemble: ["SpecRefused", true], ...SERVING },
+  },
   foreign: {
     enter: async ({ world, server }) => {
       await world.stopOperators();

@@ -19,6 +19,7 @@ import { imageOf } from "../children/desired-children.ts";
 import { rememberWrite, type EnsembleMemory } from "../ensemble-memory.ts";
 import type { Observation } from "../observe/observe.ts";
 import { findPodCauses } from "../observe/pod-causes.ts";
+import { fitStatus } from "../size-limits.ts";
 import { wantedOf } from "../wanted.ts";
 import { describeAlerts } from "./alerts-condition.ts";
 import {
@@ -179,7 +180,7 @@ export class StatusWriter {
 
   async #apply(object: KubeObject, status: EnsembleStatus, memory: EnsembleMemory): Promise<void> {
     const { client, timers, lease, mayAct } = this.#options;
-    const next = { ...status, operator: lease ?? undefined };
+    const next = fitStatus(object, { ...status, operator: lease ?? undefined });
     const before = statusOf(object);
     const nowMs = timers.monotonicMs();
     const hasChanged =

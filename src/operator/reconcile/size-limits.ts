@@ -1,0 +1,82 @@
+/**
+ * Keeps an `Ensemble` and its children within what Kubernetes stores. The status repeats the
+ * accepted spec, and is written before any action: a status that does not fit would end all
+ * healing. No schema can bound a whole spec, and a dry run does not reach etcd.
+ */
+import { formatLimit } from "../../base/index.ts";
+import { formatTenancy } from "../../config/index.ts";
+import type { KubeObject, Manifest } from "../../kube/index.ts";
+import type { Ensemble } from "../api/index.ts";
+import type { EnsembleStatus } from "../api/status-schema.ts";
+import { tenantOf } from "../tenant-grants.ts";
+import { nameOf } from "./children/child-error.ts";
+
+/** etcd's default for a request. */
+const OBJECT_BYTES_MAX = 1536 * 1024;
+
+/** Twice this and the 256 KiB of annotations leave 256 KiB for the rest of the object. */
+const SPEC_BYTES_MAX = 512 * 1024;
+
+/** It leaves room for what Kubernetes and webhooks add. */
+const CHILD_BYTES_MAX = 1024 * 1024;
+
+/** A Secret holds 1 MiB. The rest is for the records of 200 logins and of revoked passwords. */
+const TENANTS_FILE_BYTES_MAX = 768 * 1024;
+
+/** The longest values that a claim can add to its grant. The file escapes each of these quotes. */
+const LONGEST_LOGIN = {
+  password: "'".repeat(128),
+  previousPassword: "'".repeat(128),
+  revision: "0".repeat(16),
+};
+
+/** Nearer to etcd's limit than this, a status does without most messages. */
+const STATUS_RESERVE_BYTES = 16 * 1024;
+const SHORT_MESSAGE_LENGTH = 120;
+
+/** Returns why the status could not hold a spec, given as JSON; null if it can. */
+export function findSpecExcess(spec: string): string | null {
+  const advice = "move long values into Secrets or ConfigMaps, or remove them";
+  return describeExcess("spec", storedBytesOf(spec), SPEC_BYTES_MAX, advice);
+}
+
+/** Returns why the members' Secret could not hold all grants, once they are claimed. */
+export function findGrantsExcess({ spec }: Ensemble): string | null {
+  const grants = spec.tenancy?.tenants ?? [];
+  const tenants = grants.map((grant) => ({ ...tenantOf(grant), ...LONGEST_LOGIN }));
+  const bytes = Buffer.byteLength(formatTenancy({ closeRoot: false, tenants }));
+  const what = "spec.tenancy.tenants, as the members' file";
+  return describeExcess(what, bytes, TENANTS_FILE_BYTES_MAX, "remove grants or identities");
+}
+
+/** Returns why a child could not be stored; null if it can. */
+export function findChildExcess(child: Manifest): string | null {
+  const advice = "shorten the fields of the spec that it repeats";
+  return describeExcess(nameOf(child), storedBytesOf(child), CHILD_BYTES_MAX, advice);
+}
+
+/** Shortens a status beside a refused spec that has filled its object, so that it still fits. */
+export function fitStatus(object: KubeObject, status: EnsembleStatus): EnsembleStatus {
+  const { conditions: whole = [] } = status;
+  if (!whole.some(({ reason }) => reason === "ConfigurationRefused")) return status;
+  if (storedBytesOf({ ...object, status }) <= OBJECT_BYTES_MAX - STATUS_RESERVE_BYTES)
+    return status;
+  const conditions = whole.map((condition) => {
+    const kept = ["Progressing", "Stalled"].includes(condition.type) ? condition.message : "";
+    return { ...condition, message: kept.slice(0, SHORT_MESSAGE_LENGTH).toWellFormed() };
+  });
+  return { ...status, conditions };
+}
+
+function describeExcess(what: string, bytes: number, max: number, advice: string): string | null {
+  if (bytes <= max) return null;
+  const found = formatLimit(Math.ceil(bytes / 1024) * 1024);
+  return `${what}: expected at most ${formatLimit(max)}, found ${found}: ${advice}`;
+}
+
+/** The API server's JSON takes six bytes for each of these characters. */
+const ESCAPED = /[<>&\u2028\u2029]/gu;
+
+function storedBytesOf(value: unknown): number {
+  return Buffer.byteLength(JSON.stringify(value).replaceAll(ESCAPED, "------"));
+}
