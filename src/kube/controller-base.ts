@@ -6,7 +6,7 @@ import type { Timers } from "../system/index.ts";
 import type { ObjectName, ResourceType } from "./kube-object.ts";
 import { ObjectCache, type CachedType } from "./object-cache.ts";
 import type { ReflectorDependencies } from "./reflector.ts";
-import { WorkQueue, type WorkQueueObserver, type WorkResult } from "./work-queue.ts";
+import { WorkQueue, type WorkQueueObserver, type WorkResult, type WorkRun } from "./work-queue.ts";
 
 /** Milliseconds between two checks whether the cache is complete. */
 const SYNC_POLL_MS = 100;
@@ -54,5 +54,5 @@ export abstract class ControllerBase {
   /** Adds the keys that a changed object concerns to the queue. */
   protected abstract changed(type: ResourceType, name: ObjectName): void;
 
-  protected abstract work(key: string, signal: AbortSignal): Promise<WorkResult>;
+  protected abstract work(key: string, run: WorkRun): Promise<WorkResult>;
 }

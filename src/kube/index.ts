@@ -36,4 +36,4 @@ export {
   typeOf,
 } from "./resource-types.ts";
 export { RuntimeMetrics } from "./runtime-metrics.ts";
-export { WorkQueue, type WorkResult } from "./work-queue.ts";
+export { WorkQueue, type WorkResult, type WorkRun } from "./work-queue.ts";

@@ -7,6 +7,7 @@
 import { assertDefined } from "../base/index.ts";
 import { keyOf, nameOf } from "./kube-object.ts";
 import type { KubeObject, ObjectName, ResourceType } from "./kube-object.ts";
+import type { GroupOf } from "./object-store.ts";
 import { Reflector, type ReflectorDependencies } from "./reflector.ts";
 
 /** The objects to cache, and the listener for changes. */
@@ -22,6 +23,8 @@ export interface ObjectCacheOptions {
 export interface CachedType {
   readonly type: ResourceType;
   readonly labelSelector?: string;
+  /** Indexes the objects for `inGroup()`. */
+  readonly groupOf?: GroupOf;
 }
 
 /** How far a cache may be behind the cluster. */
@@ -38,7 +41,7 @@ export class ObjectCache implements Freshness {
 
   constructor(dependencies: ReflectorDependencies, options: ObjectCacheOptions) {
     const { types, namespaces, onChange } = options;
-    for (const { type, labelSelector } of types) {
+    for (const { type, labelSelector, groupOf } of types) {
       const byNamespace = new Map<string, Reflector>();
       for (const namespace of namespaces.length === 0 ? [""] : namespaces) {
         const selection = {
@@ -46,7 +49,12 @@ export class ObjectCache implements Freshness {
           ...(labelSelector === undefined ? {} : { labelSelector }),
         };
         const handler = (key: string): void => onChange(type, nameOf(key));
-        const reflector = new Reflector(dependencies, { type, selection, onChange: handler });
+        const reflector = new Reflector(dependencies, {
+          type,
+          selection,
+          groupOf,
+          onChange: handler,
+        });
         byNamespace.set(namespace, reflector);
       }
       this.#reflectors.set(type.plural, byNamespace);
@@ -74,6 +82,11 @@ export class ObjectCache implements Freshness {
 
   all(type: Pick<ResourceType, "plural">): KubeObject[] {
     return [...this.#of(type).values()].flatMap((reflector) => reflector.store.all());
+  }
+
+  /** Returns the objects for which the type's `groupOf` returns `group`, without a scan. */
+  inGroup(type: ResourceType, group: string): KubeObject[] {
+    return [...this.#of(type).values()].flatMap((reflector) => reflector.store.inGroup(group));
   }
 
   /** Starts all reflectors; only once per cache. */

@@ -26,7 +26,7 @@ import type { KubeClient, Selection } from "./kube-client.ts";
 import type { WatchEvent } from "./kube-responses.ts";
 import { KubeError, errorOfEvent } from "./kube-error.ts";
 import { keyOf, parseObject, type ResourceType } from "./kube-object.ts";
-import { ObjectStore, type ObjectReader } from "./object-store.ts";
+import { ObjectStore, type GroupOf, type ObjectReader } from "./object-store.ts";
 
 const BACKOFF = { minMs: 800, maxMs: 30_000 };
 
@@ -58,6 +58,7 @@ export interface ReflectorDependencies {
 export interface ReflectorOptions {
   readonly type: ResourceType;
   readonly selection: Selection;
+  readonly groupOf?: GroupOf | undefined;
   /**
    * Called when an object was added, changed or removed; never before the first list is complete.
    */
@@ -69,7 +70,7 @@ export class Reflector {
   readonly #dependencies: ReflectorDependencies;
   readonly #options: ReflectorOptions;
   readonly #logger: Logger;
-  readonly #store = new ObjectStore();
+  readonly #store: ObjectStore;
   readonly #abort = new AbortController();
   #loop: Promise<void> | undefined;
   #isSynced = false;
@@ -85,6 +86,7 @@ export class Reflector {
   constructor(dependencies: ReflectorDependencies, options: ReflectorOptions) {
     this.#dependencies = dependencies;
     this.#options = options;
+    this.#store = new ObjectStore(options.groupOf);
     this.#logger = dependencies.logger.child({ reflector: options.type.plural });
   }
 

@@ -4,15 +4,34 @@
  * worker may have looked too early. After a failure the key returns after its own backoff; if the
  * work asks for it, the key returns after the requested time. Each key has at most one timer, and
  * the next run cancels it.
+ *
+ * Changes, retries and due actions come before polls. A run that waits for a peer gives up its
+ * worker, so only the number of keys limits such runs.
  */
 
 import { assert, type Random, type Logger } from "../base/index.ts";
 import { backoffMs, type BackoffRange, type Timers } from "../system/index.ts";
+import { DuePolls } from "./due-polls.ts";
 import { KubeError } from "./kube-error.ts";
 
 export interface WorkResult {
   /** Run again after this time, even if nothing happens. */
   readonly requeueAfterMs?: number;
+  /** True if that run only looks for changes that no watch reports. @default an action is due */
+  readonly isPoll?: boolean;
+}
+
+/** One run of the work for a key. */
+export interface WorkRun {
+  /** The work must end soon after this aborts, by returning or by throwing. */
+  readonly signal: AbortSignal;
+  /** Aborted unless the run is a poll. That of a poll aborts when its key is added meanwhile. */
+  readonly hurry: AbortSignal;
+  /**
+   * Waits for a peer that may be silent, and lets other keys have the worker. The run continues at
+   * once, even if all workers are busy, so that the answer does not age in the queue.
+   */
+  waitFor<T>(answer: Promise<T>): Promise<T>;
 }
 
 /** How a run of work ended, in controller-runtime's words. */
@@ -35,18 +54,32 @@ export interface WorkQueueDependencies {
 
 interface Run {
   readonly startedMs: number;
-  readonly ended: Promise<void>;
+  readonly isPoll: boolean;
+  readonly abort: AbortController;
+  readonly hurry: AbortController;
+  /** The number of answers that it waits for without a worker. */
+  waits: number;
+  ended?: Promise<void>;
 }
 
 /** The work of a queue, and its limits. */
 export interface WorkQueueOptions {
-  /** The work for one key. It must end soon after `signal` aborts, by returning or by throwing. */
-  readonly work: (key: string, signal: AbortSignal) => Promise<WorkResult>;
-  /** How many keys are worked on at the same time. */
+  /** The work for one key. */
+  readonly work: (key: string, run: WorkRun) => Promise<WorkResult>;
+  /** No run starts while so many hold a worker. */
   readonly workersMax: number;
   /** @default 0.5 s to 5 minutes. */
   readonly backoff?: BackoffRange;
 }
+
+/**
+ * A healthy peer answers within this time, for which its run keeps the worker. Otherwise all keys
+ * would start at once, and the answers would time out unread behind that work.
+ */
+const ANSWER_MS = 25;
+
+/** Once a poll has waited so long, polls get one worker, however many other keys wait. */
+const POLL_WAIT_MS_MAX = 5_000;
 
 const OVERLOAD_MS_MAX = 10_000;
 const BACKOFF: BackoffRange = { minMs: 500, maxMs: 300_000 };
@@ -57,16 +90,19 @@ export class WorkQueue {
   readonly #random: Random;
   readonly #logger: Logger;
   readonly #options: WorkQueueOptions;
-  readonly #abort = new AbortController();
   readonly #observer: WorkQueueObserver | undefined;
   /** When each key was added, in that order. */
   readonly #waiting = new Map<string, number>();
+  readonly #polls: DuePolls;
+  /** The runs that hold a worker. */
+  readonly #working = new Set<Run>();
   /** The current run of each key, in the order in which they began. */
   readonly #running = new Map<string, Run>();
   /** Cancels the timer of a key. */
   readonly #delayed = new Map<string, () => void>();
   readonly #failures = new Map<string, number>();
   #isStarted = false;
+  #isStopped = false;
 
   constructor(dependencies: WorkQueueDependencies, options: WorkQueueOptions) {
     assert(options.workersMax > 0, "A queue has workers");
@@ -75,16 +111,17 @@ export class WorkQueue {
     this.#logger = dependencies.logger;
     this.#observer = dependencies.observer;
     this.#options = options;
+    this.#polls = new DuePolls(this.#timers, () => this.#dispatch());
   }
 
   /** The number of keys that wait for a worker. */
   get depth(): number {
-    return this.#waiting.size;
+    return this.#waiting.size + this.#polls.size;
   }
 
-  /** The number of keys that are being worked on. */
+  /** The number of busy workers. */
   get running(): number {
-    return this.#running.size;
+    return this.#working.size;
   }
 
   /** How long the oldest current run has been running; 0 if there is none. */
@@ -98,11 +135,12 @@ export class WorkQueue {
    * backoff, because the change that caused the call may fix the failure.
    */
   add(key: string): void {
-    if (this.#abort.signal.aborted) return;
+    if (this.#isStopped) return;
     if (!this.#waiting.has(key)) {
       this.#waiting.set(key, this.#timers.monotonicMs());
-      this.#observer?.added();
+      if (!this.#polls.delete(key)) this.#observer?.added();
     }
+    this.#running.get(key)?.hurry.abort();
     this.#dispatch();
   }
 
@@ -114,49 +152,103 @@ export class WorkQueue {
 
   /** Accepts no more keys, aborts the current runs and waits until they have ended. */
   async stop(): Promise<void> {
-    this.#abort.abort(new KubeError("CANCELLED", "The queue is stopped"));
+    this.#isStopped = true;
+    const runs = [...this.#running.values()];
+    for (const { abort } of runs) abort.abort(new KubeError("CANCELLED", "The queue is stopped"));
     for (const cancel of this.#delayed.values()) cancel();
     this.#delayed.clear();
     this.#waiting.clear();
-    await Promise.all([...this.#running.values()].map(({ ended }) => ended));
+    this.#polls.clear();
+    for (const { ended } of runs) await ended;
   }
 
   #dispatch(): void {
-    if (!this.#isStarted || this.#abort.signal.aborted) return;
+    if (!this.#isStarted || this.#isStopped) return;
+    const isPolling = [...this.#working].some(({ isPoll }) => isPoll);
+    if (!isPolling && this.#polls.longestWaitMs >= POLL_WAIT_MS_MAX) this.#startPoll();
     for (const [key, addedMs] of this.#waiting) {
-      if (this.#running.size >= this.#options.workersMax) return;
-      if (this.#running.has(key)) continue;
-      this.#waiting.delete(key);
-      const startedMs = this.#timers.monotonicMs();
-      this.#observer?.started(startedMs - addedMs);
-      this.#running.set(key, { startedMs, ended: this.#run(key, startedMs) });
+      if (!this.#hasWorker) return;
+      if (!this.#running.has(key)) this.#start(key, addedMs, false);
     }
+    this.#startPoll();
   }
 
-  async #run(key: string, startedMs: number): Promise<void> {
+  get #hasWorker(): boolean {
+    return this.#working.size < this.#options.workersMax;
+  }
+
+  #startPoll(): void {
+    const poll = this.#hasWorker ? this.#polls.take() : null;
+    if (poll !== null) this.#start(...poll, true);
+  }
+
+  #start(key: string, addedMs: number, isPoll: boolean): void {
+    this.#waiting.delete(key);
     this.#delayed.get(key)?.();
     this.#delayed.delete(key);
+    const startedMs = this.#timers.monotonicMs();
+    this.#observer?.started(startedMs - addedMs);
+    const [abort, hurry] = [new AbortController(), new AbortController()];
+    if (!isPoll) hurry.abort();
+    const run: Run = { startedMs, isPoll, abort, hurry, waits: 0 };
+    this.#running.set(key, run);
+    this.#working.add(run);
+    run.ended = this.#run(key, run);
+  }
+
+  async #run(key: string, run: Run): Promise<void> {
     // Begin the work in its own microtask, never within add(), whose caller may not have finished.
     await Promise.resolve();
     let outcome: WorkOutcome = "success";
     try {
-      const { requeueAfterMs } = await this.#options.work(key, this.#abort.signal);
+      const { requeueAfterMs, isPoll = false } = await this.#options.work(key, {
+        signal: run.abort.signal,
+        hurry: run.hurry.signal,
+        waitFor: (answer) => this.#waitFor(key, run, answer),
+      });
       this.#failures.delete(key);
       if (requeueAfterMs !== undefined) {
-        this.#addAfter(key, requeueAfterMs);
+        const add = (): void => (isPoll ? this.#addPoll(key, run.startedMs) : this.add(key));
+        this.#after(key, requeueAfterMs, add);
         outcome = "requeue_after";
       }
     } catch (error) {
       this.#afterFailure(key, error);
       outcome = "error";
     }
-    this.#observer?.ended(this.#timers.monotonicMs() - startedMs, outcome);
+    this.#observer?.ended(this.#timers.monotonicMs() - run.startedMs, outcome);
     this.#running.delete(key);
+    this.#working.delete(run);
+    this.#dispatch();
+  }
+
+  async #waitFor<T>(key: string, run: Run, answer: Promise<T>): Promise<T> {
+    const wait = { isLong: false };
+    const cancel = this.#timers.start(ANSWER_MS, () => {
+      wait.isLong = true;
+      run.waits += 1;
+      this.#working.delete(run);
+      this.#dispatch();
+    });
+    try {
+      return await answer;
+    } finally {
+      cancel();
+      if (wait.isLong) run.waits -= 1;
+      // A run that has failed may have left a request behind.
+      if (run.waits === 0 && this.#running.get(key) === run) this.#working.add(run);
+    }
+  }
+
+  #addPoll(key: string, lastStartMs: number): void {
+    if (this.#waiting.has(key)) return;
+    this.#polls.add(key, this.#timers.monotonicMs() - lastStartMs);
+    this.#observer?.added();
     this.#dispatch();
   }
 
   #afterFailure(key: string, error: unknown): void {
-    if (this.#abort.signal.aborted) return;
+    if (this.#isStopped) return;
     const failures = (this.#failures.get(key) ?? 0) + 1;
     this.#failures.set(key, failures);
     const ownMs = backoffMs(this.#random, this.#options.backoff ?? BACKOFF, failures);
@@ -164,14 +256,14 @@ export class WorkQueue {
     // An overload is not this key's fault: honour Retry-After, but cap the key's backoff.
     const waitMs = askedMs > 0 ? Math.max(askedMs, Math.min(ownMs, OVERLOAD_MS_MAX)) : ownMs;
     this.#logger.warn("Work failed", { key, failures, waitMs, error });
-    this.#addAfter(key, waitMs);
+    this.#after(key, waitMs, () => this.add(key));
   }
 
-  #addAfter(key: string, delayMs: number): void {
-    if (this.#abort.signal.aborted) return;
+  #after(key: string, delayMs: number, add: () => void): void {
+    if (this.#isStopped) return;
     const cancel = this.#timers.start(delayMs, () => {
       this.#delayed.delete(key);
-      this.add(key);
+      add();
     });
     this.#delayed.set(key, cancel);
   }

@@ -121,7 +121,13 @@ export class OperatorProcess {
     });
     const wake = (ensemble: string): void => this.#controller.queue.add(ensemble);
     this.#backups = new BackupController({ ...options, ...tools, events: this.#events, wake });
-    this.#tenants = new TenantController({ ...options, ...tools, events: this.#events, wake });
+    this.#tenants = new TenantController({
+      ...options,
+      ...tools,
+      events: this.#events,
+      wake,
+      children: () => this.#controller.reader,
+    });
     const caches = this.#controllers.map(({ cache }) => cache);
     this.#election =
       leaseNamespace === null

@@ -5,14 +5,13 @@
 
 import { expect, test } from "vitest";
 import { nullLogger } from "../../src/base/index.ts";
-import { KubeError, WorkQueue } from "../../src/kube/index.ts";
+import { KubeError, WorkQueue, type WorkResult, type WorkRun } from "../../src/kube/index.ts";
 import { noChance } from "./support/fixture.ts";
 import { FakeTimers, settle, until } from "../support/fake-timers.ts";
 
-interface Run {
+interface Run extends WorkRun {
   readonly key: string;
-  readonly signal: AbortSignal;
-  end(result?: { requeueAfterMs?: number }): void;
+  end(result?: WorkResult): void;
   fail(error: Error): void;
 }
 
@@ -24,9 +23,9 @@ function prepare(workersMax = 2) {
     {
       workersMax,
       backoff: { minMs: 100, maxMs: 1000 },
-      work: (key, signal) =>
+      work: (key, run) =>
         new Promise((resolve, reject) => {
-          runs.push({ key, signal, end: (result = {}) => resolve(result), fail: reject });
+          runs.push({ key, ...run, end: (result = {}) => resolve(result), fail: reject });
         }),
     },
   );
@@ -178,4 +177,101 @@ test("stop() aborts running work, waits for it to end, and drops waiting keys", 
   await settle();
   expect(runs.length).toBe(1);
   expect(timers.delays()).toEqual([]);
+});
+
+/** Runs each key once, and ends its run with a poll after that time. */
+async function poll(
+  { queue, runs, timers }: ReturnType<typeof prepare>,
+  periods: Record<string, number>,
+) {
+  for (const [key, requeueAfterMs] of Object.entries(periods)) {
+    queue.add(key);
+    await timers.settle();
+    runs.pop()?.end({ requeueAfterMs, isPoll: true });
+    await timers.settle();
+  }
+}
+
+/** Ends the runs one by one, until there have been so many. */
+async function drain({ runs, timers }: ReturnType<typeof prepare>, count: number) {
+  while (runs.length < count) {
+    runs.at(-1)?.end();
+    await timers.advance(10);
+  }
+}
+
+test("changes and due actions come before polls, and frequent polls before rare ones", async () => {
+  const rig = prepare(1);
+  const { queue, runs, timers, started } = rig;
+  await poll(rig, { rare: 1500, edited: 1000 });
+  await timers.advance(900);
+  await poll(rig, { frequent: 900 });
+  queue.add("due");
+  await timers.settle();
+  runs.pop()?.end({ requeueAfterMs: 2000 });
+  queue.add("busy");
+  await timers.settle();
+  await timers.advance(3000);
+  queue.add("edited");
+  expect(queue.depth).toBe(4);
+  await drain(rig, 5);
+  expect(started()).toEqual(["busy", "due", "edited", "frequent", "rare"]);
+  expect(runs.map(({ hurry }) => hurry.aborted)).toEqual([true, true, true, false, false]);
+  queue.add("rare");
+  expect(runs[4]?.hurry.aborted).toBe(true);
+});
+
+test("polls that have waited for long get one worker, and no more", async () => {
+  const rig = prepare(2);
+  const { queue, runs, timers, started } = rig;
+  await poll(rig, { first: 100, second: 100 });
+  for (const key of ["a", "b", "c", "d"]) queue.add(key);
+  await timers.advance(6000);
+  for (const run of runs.slice(0, 2)) {
+    run.end();
+    await timers.advance(100);
+  }
+  expect(started()).toEqual(["a", "b", "first", "c"]);
+});
+
+test("polls start at a limited rate, which a change does not wait for", async () => {
+  const rig = prepare(8);
+  await poll(rig, { a: 100, b: 100, c: 100 });
+  await rig.timers.advance(100);
+  rig.queue.add("change");
+  await rig.timers.advance(10);
+  expect(rig.started()).toEqual(["a", "change", "b"]);
+  for (const run of rig.runs) run.end();
+  await rig.queue.stop();
+  expect(rig.timers.pendingCount).toBe(0);
+});
+
+test("a run that waits for a peer holds no worker, and continues without one", async () => {
+  const { queue, runs, timers, started } = prepare(1);
+  for (const key of ["silent", "other"]) queue.add(key);
+  await timers.settle();
+  const answer = Promise.withResolvers<string>();
+  const waited = runs[0]?.waitFor(answer.promise);
+  queue.add("silent");
+  await timers.advance(25);
+  expect([started(), queue.running]).toEqual([["silent", "other"], 1]);
+  answer.resolve("late");
+  expect(await waited).toBe("late");
+  queue.add("third");
+  runs[1]?.end();
+  await timers.settle();
+  expect([started(), queue.running]).toEqual([["silent", "other"], 1]);
+});
+
+test("a request that outlives its run takes no worker", async () => {
+  const { queue, runs, timers } = prepare(1);
+  queue.add("a");
+  await timers.settle();
+  const answer = Promise.withResolvers<void>();
+  const waited = runs[0]?.waitFor(answer.promise);
+  runs[0]?.end();
+  await timers.advance(25);
+  answer.resolve();
+  await waited;
+  expect(queue.running).toBe(0);
 });

@@ -4,7 +4,7 @@
  */
 import { ControllerBase, KubeError, keyOf, nameOf } from "../../kube/index.ts";
 import type { ControllerDependencies, EventRecorder, KubeObject } from "../../kube/index.ts";
-import type { ObjectName, ResourceType, WorkResult } from "../../kube/index.ts";
+import type { ObjectName, ResourceType, WorkResult, WorkRun } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
 import { AppliedChildren } from "../objects/applied-children.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
@@ -136,18 +136,18 @@ export class BackupController extends ControllerBase {
     }
   }
 
-  protected override async work(key: string): Promise<WorkResult> {
+  protected override async work(key: string, run: WorkRun): Promise<WorkResult> {
     const [type, name] = parseKey(key);
     const object = this.cache.get(type, name);
     if (type === ENSEMBLE && object === undefined) this.#bootstrapProblems.delete(keyOf(name));
     if (object === undefined || !this.#options.mayAct()) return {};
     const ensemble = type === ENSEMBLE ? object : findUser(object, this.#tools);
     if (ensemble && (await this.#options.others.find(ensemble)) !== null)
-      return { requeueAfterMs: REFUSED_MS };
+      return { requeueAfterMs: REFUSED_MS, isPoll: true };
     const reconcile = RECONCILERS.get(type);
     if (reconcile === undefined) return this.#syncBootstrap(object);
     try {
-      return await this.#reconcile(type, object, reconcile);
+      return await this.#reconcile(type, object, reconcile, run);
     } catch (error) {
       const hasLostRole = error instanceof KubeError && error.code === "FORBIDDEN";
       if (type !== RESTORE || !hasLostRole) throw error;
@@ -170,17 +170,19 @@ export class BackupController extends ControllerBase {
     if (problem === null) return {};
     if (hasChanged)
       recordEvent(this.#options.events, ensemble, { ...OBJECT_REFUSED, note: problem });
-    return { requeueAfterMs: REFUSED_MS };
+    return { requeueAfterMs: REFUSED_MS, isPoll: true };
   }
 
   async #reconcile(
     type: ResourceType,
     object: KubeObject,
     reconcile: Reconcile,
+    run: WorkRun,
   ): Promise<WorkResult> {
     const { namespace = "" } = object.metadata;
     const warn = (error: unknown): number => this.#warn(object, error);
-    const tools = this.#tools;
+    const ask: BackupTools["ask"] = (...request) => run.waitFor(this.#tools.ask(...request));
+    const tools = { ...this.#tools, ask };
     let dueInMs = Infinity;
     const { report: next, ...result } = await this.#reporter.attempt(object, async () => {
       if (type === RESTORE) await syncFinalizer(object, tools);
@@ -192,7 +194,8 @@ export class BackupController extends ControllerBase {
     if (next === null && isBeingDeleted(object)) return {};
     const shown = repeatedReport(object) ?? next;
     await this.#reporter.write(type, object, next, shown && withResourceNeeds(shown));
-    return dueInMs < (result.requeueAfterMs ?? Infinity) ? { requeueAfterMs: dueInMs } : result;
+    const isDueFirst = dueInMs < (result.requeueAfterMs ?? Infinity);
+    return isDueFirst ? { requeueAfterMs: dueInMs } : { ...result, isPoll: true };
   }
 
   /** Quotes a rejected write in an Event, and returns the delay before its retry. */

@@ -31,6 +31,11 @@ export interface EnsembleTarget {
   readonly tls?: Readonly<Record<TlsUse, TlsOptions>> | undefined;
   /** The servers of another ensemble, while they are taken over. */
   readonly imported: ImportedTarget | null;
+  /**
+   * Once this aborts, a member whose last request timed out gets little time for its report or its
+   * release. Such an absence must not decide anything that can cost a quorum. @default never
+   */
+  readonly hurry?: AbortSignal | undefined;
 }
 
 /** Servers of another ensemble that are members too. */

@@ -5,9 +5,10 @@
  * never do, because the operator needs them to replace certificates that no longer work.
  */
 import { askCommand, MUTATION_OPTIONS, askAdmin } from "../../admin/index.ts";
-import type { AdminAddress, AdminName, AdminOptions } from "../../admin/index.ts";
+import type { AdminAddress, AdminName, AdminOptions, Answer } from "../../admin/index.ts";
 import { formatHost, releaseOf } from "../../base/index.ts";
 import { ZkError, type MembershipChange } from "../../client/index.ts";
+import { systemTimers, type Timers } from "../../system/index.ts";
 import { INVITATION_VERSION } from "../../wire/index.ts";
 import { CLIENT_PORT, MEMBER_PORTS } from "../desired/child.ts";
 import { memberHost, serverLine } from "../desired/member-names.ts";
@@ -20,6 +21,7 @@ import { joinReports } from "./member-reports.ts";
 import { toMemberState, type MemberState } from "./member-state.ts";
 import { changeMembership, readMembership, type EnsembleAccess } from "./membership.ts";
 import { operatorCredentials } from "./operator-digest.ts";
+import { SilentMembers } from "./silent-members.ts";
 
 export interface MemberPorts {
   readonly admin: number;
@@ -56,40 +58,38 @@ const RELEASE_LENGTH_MAX = 64;
 
 export class NetworkMemberAccess implements MemberAccess {
   readonly #addressing: MemberAddressing;
+  readonly #silent: SilentMembers;
 
-  constructor(places: MemberAddressing = POD_ADDRESSING) {
+  constructor(places: MemberAddressing = POD_ADDRESSING, timers: Timers = systemTimers) {
     this.#addressing = places;
+    this.#silent = new SilentMembers(timers);
   }
 
   async readReleases(
     target: EnsembleTarget,
     signal: AbortSignal,
   ): Promise<ReadonlyMap<number, string>> {
-    const ask = async (member: MemberTarget, limited: AbortSignal): Promise<[number, string][]> => {
-      const options = { timeoutMs: REPORT_TIMEOUT_MS, bytesMax: ANSWER_BYTES_MAX, signal: limited };
+    const ask = async (member: MemberTarget): Promise<[number, string][]> => {
       // Every release answers this command in the same form, also without a quorum.
-      const answer = await askCommand(this.#adminOf(target, member), "environment", options);
+      const answer = await this.#poll(target, member, signal, (admin, options) =>
+        askCommand(admin, "environment", options),
+      );
       const version = answer.ok ? answer.value["zookeeper.version"] : null;
       const release = typeof version === "string" ? releaseOf(version) : null;
       return release === null ? [] : [[member.sid, release.slice(0, RELEASE_LENGTH_MAX)]];
     };
-    return withTimeout(signal, REPORT_TIMEOUT_MS, async (limited) => {
-      const answers = await Promise.all(target.members.map((member) => ask(member, limited)));
-      return new Map(answers.flat());
-    });
+    return new Map((await Promise.all(target.members.map(ask))).flat());
   }
 
   async readReports(
     target: EnsembleTarget,
     signal: AbortSignal,
   ): Promise<ReadonlyMap<number, ObservedReport>> {
-    return withTimeout(signal, REPORT_TIMEOUT_MS, async (limited) => {
-      const states = await Promise.all([
-        ...target.members.map((member) => this.#readState(target, member, limited)),
-        ...(target.imported?.servers ?? []).map(askImportedServer),
-      ]);
-      return joinReports(states.filter((state) => state !== null));
-    });
+    const states = await Promise.all([
+      ...target.members.map((member) => this.#readState(target, member, signal)),
+      ...(target.imported?.servers ?? []).map(askImportedServer),
+    ]);
+    return joinReports(states.filter((state) => state !== null));
   }
 
   async readMembership(target: EnsembleTarget, signal: AbortSignal): Promise<Membership | null> {
@@ -218,9 +218,26 @@ export class NetworkMemberAccess implements MemberAccess {
     member: MemberTarget,
     signal: AbortSignal,
   ): Promise<MemberState | null> {
-    const options = { timeoutMs: REPORT_TIMEOUT_MS, bytesMax: ANSWER_BYTES_MAX, signal };
-    const answer = await askAdmin(this.#adminOf(target, member), "member_state", options);
+    const answer = await this.#poll(target, member, signal, (admin, options) =>
+      askAdmin(admin, "member_state", options),
+    );
     return answer.ok && answer.value.server_id === member.sid ? toMemberState(answer.value) : null;
+  }
+
+  /** Sends a request that changes nothing, and needs no login. */
+  #poll<T>(
+    target: EnsembleTarget,
+    member: MemberTarget,
+    signal: AbortSignal,
+    request: (admin: AdminAddress, options: AdminOptions) => Promise<Answer<T>>,
+  ): Promise<Answer<T>> {
+    const admin = this.#adminOf(target, member);
+    const patience = { timeoutMs: REPORT_TIMEOUT_MS, signal, hurry: target.hurry };
+    // The signal ends the request before its own timeout.
+    const options = { timeoutMs: 2 * REPORT_TIMEOUT_MS, bytesMax: ANSWER_BYTES_MAX };
+    return this.#silent.ask(`${admin.host} ${admin.port}`, patience, (limited) =>
+      request(admin, { ...options, signal: limited }),
+    );
   }
 
   async #reconfigure(

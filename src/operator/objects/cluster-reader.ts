@@ -3,7 +3,7 @@
  * API server's store has the current state, for a second look before the operator does something
  * that cannot be undone.
  */
-import { KubeError } from "../../kube/index.ts";
+import { KubeError, keyOf } from "../../kube/index.ts";
 import type { KubeClient, KubeObject, Manifest } from "../../kube/index.ts";
 import type { ObjectCache, ResourceType } from "../../kube/index.ts";
 import { OURS } from "./resources.ts";
@@ -23,7 +23,12 @@ export interface ClusterReader {
 
 export const INSTANCE_LABEL = "app.kubernetes.io/instance";
 
-/** Reads from the cache that the watches fill. */
+/** Returns the key of the ensemble whose labels an object has. */
+export function instanceOf({ metadata }: KubeObject): string {
+  return keyOf({ ...metadata, name: String(labelsOf(metadata)[INSTANCE_LABEL]) });
+}
+
+/** Reads from the cache that the watches fill. It must group objects by `instanceOf()`. */
 export class CachedReader implements ClusterReader {
   readonly #cache: ObjectCache;
 
@@ -35,10 +40,8 @@ export class CachedReader implements ClusterReader {
     return Promise.resolve(this.#cache.get(type, name));
   }
 
-  list(type: ResourceType, { namespace, name }: FullName): Promise<readonly KubeObject[]> {
-    const isOurs = ({ metadata }: KubeObject): boolean =>
-      metadata.namespace === namespace && labelsOf(metadata)[INSTANCE_LABEL] === name;
-    return Promise.resolve(this.#cache.all(type).filter(isOurs));
+  list(type: ResourceType, ensemble: FullName): Promise<readonly KubeObject[]> {
+    return Promise.resolve(this.#cache.inGroup(type, keyOf(ensemble)));
   }
 }
 

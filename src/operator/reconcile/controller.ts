@@ -1,13 +1,18 @@
 /** The controller of all ensembles. Each worker reconciles one ensemble at a time. */
 import { ControllerBase, SERVICE, keyOf } from "../../kube/index.ts";
 import type { ControllerDependencies, ObjectName } from "../../kube/index.ts";
-import type { ResourceType, WorkResult } from "../../kube/index.ts";
+import type { ResourceType, WorkResult, WorkRun } from "../../kube/index.ts";
 import { aliasNames, type Aliases } from "../desired/aliases.ts";
-import { CachedReader, FreshReader } from "../objects/cluster-reader.ts";
+import {
+  CachedReader,
+  FreshReader,
+  instanceOf,
+  type ClusterReader,
+} from "../objects/cluster-reader.ts";
 import { CACHED_TYPES, ENSEMBLE, ownerOf } from "../objects/resources.ts";
 import { Reconciler, type ReconcilerOptions } from "./reconciler.ts";
 
-/** Ensembles that are reconciled at the same time. They mostly wait for answers. */
+/** Workers mostly wait for the API server. A run that waits for members needs none. */
 export const WORKERS_MAX = 8;
 
 type ControllerOptions = ControllerDependencies &
@@ -15,19 +20,27 @@ type ControllerOptions = ControllerDependencies &
 
 export class Controller extends ControllerBase {
   readonly #reconciler: Reconciler;
+  readonly #readers: Pick<ReconcilerOptions, "cached" | "fresh">;
 
   constructor(options: ControllerOptions) {
-    super(options, CACHED_TYPES, WORKERS_MAX);
+    const types = CACHED_TYPES.map((one) => ({ ...one, groupOf: instanceOf }));
+    super(options, types, WORKERS_MAX);
     const readers = {
       cached: new CachedReader(this.cache),
       fresh: new FreshReader(options.client),
       ensembles: () => this.cache.all(ENSEMBLE),
     };
+    this.#readers = readers;
     this.#reconciler = new Reconciler({ ...options, ...readers });
   }
 
-  protected override work(key: string, signal: AbortSignal): Promise<WorkResult> {
-    return this.#reconciler.reconcile(key, signal);
+  /** Reads the pods and children of ensembles: from the cache, once it has synced. */
+  get reader(): ClusterReader {
+    return this.cache.hasSynced ? this.#readers.cached : this.#readers.fresh;
+  }
+
+  protected override work(key: string, run: WorkRun): Promise<WorkResult> {
+    return this.#reconciler.reconcile(key, run);
   }
 
   protected override changed(type: ResourceType, { namespace = "", name }: ObjectName): void {

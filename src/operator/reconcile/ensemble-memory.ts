@@ -3,13 +3,14 @@
  * moment: it only saves calls and counts failures, and safety never depends on it.
  */
 import type { KubeObject } from "../../kube/index.ts";
+import type { Timers } from "../../system/index.ts";
 import { SecretCache } from "../certificates/secret-cache.ts";
-import { FailedHandOvers, MembershipCache } from "../members/index.ts";
+import { FailedHandOvers, MembershipCache, ReleaseCache } from "../members/index.ts";
 import { AppliedChildren } from "../objects/applied-children.ts";
 import { hasQuorum, type EnsembleView } from "../plan/ensemble-view.ts";
 import type { DeferredChild } from "./children/child-error.ts";
 import { GrowthRefusals } from "./children/growth-refusals.ts";
-import { KeptVolumes } from "./children/kept-volumes.ts";
+import { KeptLabels, KeptVolumes } from "./children/kept-volumes.ts";
 import { FailedActions } from "./failed-actions.ts";
 import type { ImportLogin } from "./observe/import-secret.ts";
 import { FileCheckCache } from "./observe/file-check-cache.ts";
@@ -36,6 +37,7 @@ export interface EnsembleMemory {
   readonly failedHandOvers: FailedHandOvers;
   readonly keptVolumes: KeptVolumes;
   readonly membership: MembershipCache;
+  readonly releases: ReleaseCache;
   /** Since when no quorum has served, by the monotonic clock; null while a quorum serves. */
   quorumMissedSinceMs: number | null;
   /** Since when the operator has been waiting for something; null if it is not waiting. */
@@ -59,6 +61,11 @@ export interface EnsembleMemory {
 /** The memories of all ensembles, by key. */
 export class EnsembleMemories {
   readonly #byKey = new Map<string, EnsembleMemory>();
+  readonly #keptLabels: KeptLabels;
+
+  constructor(timers: Timers) {
+    this.#keptLabels = new KeptLabels(timers);
+  }
 
   /** Returns the memory of a key's object, and nothing about a former object of the same name. */
   of(key: string, uid: string): EnsembleMemory {
@@ -76,8 +83,9 @@ export class EnsembleMemories {
       failingSinceMs: null,
       alertingSids: [],
       failedHandOvers: new FailedHandOvers(),
-      keptVolumes: new KeptVolumes(),
+      keptVolumes: new KeptVolumes(this.#keptLabels),
       membership: new MembershipCache(),
+      releases: new ReleaseCache(),
       quorumMissedSinceMs: null,
       waitingSinceMs: null,
       refusals: new GrowthRefusals(),

@@ -6,8 +6,9 @@
  */
 import type { Logger } from "../../base/index.ts";
 import { KubeError, keyOf, nameOf, type EventNote } from "../../kube/index.ts";
-import type { EventRecorder, KubeObject, WorkResult } from "../../kube/index.ts";
+import type { EventRecorder, KubeObject, WorkResult, WorkRun } from "../../kube/index.ts";
 import type { Ensemble } from "../api/index.ts";
+import { accessDuring } from "../members/index.ts";
 import type { MemberAccess } from "../members/member-access.ts";
 import { isBeingDeleted, type ClusterReader, type FullName } from "../objects/cluster-reader.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
@@ -85,12 +86,21 @@ export interface ReconcilerOptions
   readonly restoreOf?: (ensemble: KubeObject, isFresh: boolean) => Promise<Subject["restore"]>;
 }
 
+/** How an ensemble is observed. */
+interface Look {
+  readonly isFresh: boolean;
+  /** Whether a change of the ensemble may shorten the wait for members that are silent. */
+  readonly mayHurry: boolean;
+  /** Backoffs are compared with this time, so that a slow observation does not use them up. */
+  readonly startMs: number;
+}
+
 /** Reconciles ensembles. */
 export class Reconciler {
   readonly #options: ReconcilerOptions;
   readonly #logger: Logger;
   readonly #statuses: StatusWriter;
-  readonly #memories = new EnsembleMemories();
+  readonly #memories: EnsembleMemories;
   readonly #nodes: NodeCache;
   readonly #upgrades: UpgradeGate;
 
@@ -98,12 +108,13 @@ export class Reconciler {
     this.#options = options;
     this.#logger = options.logger;
     this.#statuses = new StatusWriter(options);
+    this.#memories = new EnsembleMemories(options.timers);
     this.#nodes = new NodeCache(options);
     this.#upgrades = new UpgradeGate(options);
   }
 
   /** Reconciles the ensemble of a key once, as the work of a queue. */
-  async reconcile(key: string, signal: AbortSignal): Promise<WorkResult> {
+  async reconcile(key: string, run: WorkRun): Promise<WorkResult> {
     const cached = await this.#options.cached.get(ENSEMBLE, nameOf(key) as FullName);
     if (cached === undefined) {
       this.#memories.forget(key);
@@ -120,7 +131,7 @@ export class Reconciler {
       memory.gate.expire(this.#options.timers.monotonicMs());
       if (memory.generation !== object.metadata["generation"]) memory.failedActions.prune(Infinity);
       memory.generation = object.metadata["generation"];
-      return await this.#reconcileOnce(object, memory, signal);
+      return await this.#reconcileOnce(object, memory, run);
     } catch (error) {
       if (isTaken(error) || isRefused(error)) return this.#stall(object, error, memory);
       if (this.#mayHaveLostRole(error) && this.#options.mayAct()) {
@@ -142,13 +153,13 @@ export class Reconciler {
       this.#record(object, { type: "Warning", reason, action: "Observe", note });
       memory.managedBy = operator;
     }
-    return { requeueAfterMs: IDLE_MS };
+    return { requeueAfterMs: IDLE_MS, isPoll: true };
   }
 
   async #reconcileOnce(
     object: KubeObject,
     memory: EnsembleMemory,
-    signal: AbortSignal,
+    run: WorkRun,
   ): Promise<WorkResult> {
     const { client, timers, clusterDomain = null } = this.#options;
     const startMs = timers.monotonicMs();
@@ -161,28 +172,42 @@ export class Reconciler {
       return {};
     }
     const subject = await this.#prepare(object, chosen, memory);
-    let observation = await this.#observe(subject, memory, { isFresh: false, startMs }, signal);
+    const look = { isFresh: false, mayHurry: true, startMs };
+    let observation = await this.#observe(subject, memory, look, run);
     let step = planEnsemble(wantedOf(subject), observation.observed);
     if (step.action.kind === "none" || step.action.kind === "wait") {
       memory.failedActions.prune(startMs);
     } else {
-      const now = await this.#readAgain(subject, memory);
-      observation = await this.#observe(now, memory, { isFresh: true, startMs }, signal);
-      step = planEnsemble(wantedOf(now), observation.observed);
+      const mayHurry = toleratesHurry(step, observation);
+      ({ observation, step } = await this.#revalidate(subject, memory, { mayHurry, startMs }, run));
     }
     const tools = { client, applied: memory.applied };
     const now = (): number => timers.monotonicMs();
     if (isManaged(observation) && !(await memory.gate.admit(observation, tools, now))) {
-      return this.#reconcileOnce(observation.object, memory, signal);
+      return this.#reconcileOnce(observation.object, memory, run);
     }
-    return this.#reportAndAct(observation, step, memory, signal);
+    return this.#reportAndAct(observation, step, memory, run);
+  }
+
+  /** Plans on the current state. Only a step that tolerates a hurry is ever planned in one. */
+  async #revalidate(
+    subject: Subject,
+    memory: EnsembleMemory,
+    look: Omit<Look, "isFresh">,
+    run: WorkRun,
+  ): Promise<{ readonly observation: Observation; readonly step: EnsembleStep }> {
+    const now = await this.#readAgain(subject, memory);
+    const observation = await this.#observe(now, memory, { ...look, isFresh: true }, run);
+    const step = planEnsemble(wantedOf(now), observation.observed);
+    if (!look.mayHurry || toleratesHurry(step, observation)) return { observation, step };
+    return this.#revalidate(subject, memory, { ...look, mayHurry: false }, run);
   }
 
   async #reportAndAct(
     observation: Observation,
     step: EnsembleStep,
     memory: EnsembleMemory,
-    signal: AbortSignal,
+    run: WorkRun,
   ): Promise<WorkResult> {
     const { object, ensemble } = observation;
     const isBeginning = observation.observed.recorded.phase === null;
@@ -212,7 +237,7 @@ export class Reconciler {
       if (isStale || (mayStart && (await this.#startUpgrade(object, memory))))
         return { requeueAfterMs: AFTER_ACTION_MS };
     }
-    return this.#act(observation, step, memory, signal);
+    return this.#act(observation, step, memory, run);
   }
 
   /** An upgrade that cannot be started holds up no other step. */
@@ -278,22 +303,22 @@ export class Reconciler {
     return { ...subject, tlsSecrets: await known.read(owner, options) };
   }
 
-  /** Backoffs are compared with `startMs`, so that a slow observation does not use them up. */
   async #observe(
     subject: Subject,
     memory: EnsembleMemory,
-    { isFresh, startMs }: { readonly isFresh: boolean; readonly startMs: number },
-    signal: AbortSignal,
+    { isFresh, mayHurry, startMs }: Look,
+    run: WorkRun,
   ): Promise<Observation> {
     const { cached, fresh, timers } = this.#options;
-    const { failedHandOvers, applied, refusals, keptVolumes } = memory;
+    const { failedHandOvers, applied, refusals, keptVolumes, releases } = memory;
     const { allowsOnlyRepairs = false } = subject.rejection ?? {};
     const isBlocked = (action: EnsembleAction): boolean =>
       memory.failedActions.isBlocked(action, startMs) || (allowsOnlyRepairs && needsSpec(action));
     const options: ObserveOptions = {
       ...this.#options,
-      ...{ applied, refusals, keptVolumes },
+      ...{ applied, refusals, keptVolumes, releases },
       isBlocked,
+      members: accessDuring(run, this.#options.members, mayHurry ? run.hurry : undefined),
       reader: isFresh ? fresh : cached,
       nodes: this.#nodes,
       isFresh,
@@ -306,7 +331,7 @@ export class Reconciler {
       mayRestart: () => subject.rejection === null && this.#upgrades.mayRestart(subject.ensemble),
       wallMs: timers.wallMs(),
     };
-    const observation = await observe(subject, options, signal);
+    const observation = await observe(subject, options, run.signal);
     memory.membership.note(observation.observed);
     return observation;
   }
@@ -315,7 +340,7 @@ export class Reconciler {
     observation: Observation,
     step: EnsembleStep,
     memory: EnsembleMemory,
-    signal: AbortSignal,
+    run: WorkRun,
   ): Promise<WorkResult> {
     const { action } = step;
     if (isRecording(action)) {
@@ -326,15 +351,15 @@ export class Reconciler {
     switch (action.kind) {
       case "none":
         memory.waitingSinceMs = null;
-        return { requeueAfterMs: isReloading(observation) ? SLOW_POLL_MS : IDLE_MS };
+        return { requeueAfterMs: isReloading(observation) ? SLOW_POLL_MS : IDLE_MS, isPoll: true };
       case "wait":
         // The login may be the reason to wait, and may have changed by the next attempt.
         memory.importLogin = null;
-        await inviteMembers(observation, this.#options.members, signal);
-        return { requeueAfterMs: this.#pollMs(memory) };
+        await inviteMembers(observation, accessDuring(run, this.#options.members), run.signal);
+        return { requeueAfterMs: this.#pollMs(memory), isPoll: true };
       default:
         memory.waitingSinceMs = null;
-        return this.#execute(observation, { ...step, action }, memory, signal);
+        return this.#execute(observation, { ...step, action }, memory, run);
     }
   }
 
@@ -342,9 +367,10 @@ export class Reconciler {
     observation: Observation,
     step: EnsembleStep & { readonly action: ExternalAction },
     memory: EnsembleMemory,
-    signal: AbortSignal,
+    run: WorkRun,
   ): Promise<WorkResult> {
-    const { client, members, timers } = this.#options;
+    const { client, timers } = this.#options;
+    const members = accessDuring(run, this.#options.members);
     const { action, reason } = step;
     const { namespace, name } = observation.ensemble.metadata;
     const logger = this.#logger.child({ ensemble: `${namespace}/${name}` });
@@ -352,7 +378,7 @@ export class Reconciler {
     logger.info("Action", { action, reason });
     try {
       const options = { ...memory, client, members, wallMs: timers.wallMs() };
-      await executeAction(action, observation, options, signal);
+      await executeAction(action, observation, options, run.signal);
     } catch (error) {
       if (action.kind === "transferLeadership") memory.failedHandOvers.note(action.from);
       if (!(error instanceof KubeError || error instanceof OperatorError)) throw error;
@@ -377,7 +403,7 @@ export class Reconciler {
   /** Reports that a needed object cannot be made. Nothing is done until it can. */
   async #stall(object: KubeObject, error: Error, memory: EnsembleMemory): Promise<WorkResult> {
     await this.#statuses.stall(object, this.#recordWarning(object, error), memory);
-    return { requeueAfterMs: AFTER_TAKEN_MS };
+    return { requeueAfterMs: AFTER_TAKEN_MS, isPoll: true };
   }
 
   #recordWarning(object: KubeObject, error: Error): ChildError {
@@ -427,6 +453,15 @@ export class Reconciler {
     if (this.#options.mayAct()) return;
     throw new KubeError("CANCELLED", "This operator is not the leader");
   }
+}
+
+/**
+ * Whether a step is safe even if a member that counts as unreachable is only slow. The children of
+ * a running ensemble follow from its spec, its record and its membership, and restart no pod.
+ */
+function toleratesHurry({ action }: EnsembleStep, { observed }: Observation): boolean {
+  if (action.kind === "applyChildren") return observed.recorded.phase === "Running";
+  return action.kind === "none" || action.kind === "wait";
 }
 
 /** Whether members are about to apply new settings, which only their own answers can show. */

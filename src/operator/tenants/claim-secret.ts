@@ -85,12 +85,13 @@ export interface Access {
   readonly login: Login;
 }
 
-export async function publish(
+/** Returns `live` if that is up to date. */
+export function publish(
   client: KubeClient,
   claim: Claim,
   { ensemble, tenant: { name, path }, login, ...access }: Access,
   live: KubeObject | undefined,
-): Promise<void> {
+): Promise<KubeObject> {
   const { connectString = "", tlsConnectString: tls } = ensemble.status ?? {};
   const ca = tls && (access.ca ?? entryOf(live, "ca.crt"));
   const { password, previousPassword, generation, overlapFromMs } = login;
@@ -104,5 +105,5 @@ export async function publish(
     ...(ca && { "ca.crt": ca }),
   };
   const annotations = { [ROTATION]: canonicalJson({ generation, overlapFromMs }) };
-  await putSecret(client, claimSecretOf(claim), { texts, annotations }, live);
+  return putSecret(client, claimSecretOf(claim), { texts, annotations }, live);
 }

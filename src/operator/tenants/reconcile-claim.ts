@@ -1,6 +1,5 @@
 /** Publishes the Secret of one granted claim when its password works, and reports on the claim. */
 import type { Tenant } from "../../config/index.ts";
-import type { KubeClient } from "../../kube/index.ts";
 import type { TenantStatus } from "../api/tenant-schema.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
 import type { Report } from "../objects/phase-status.ts";
@@ -8,7 +7,8 @@ import { Refusal } from "../objects/reporter.ts";
 import type { Claim } from "../objects/tenant-claims.ts";
 import type { ReportedTenant } from "../plan/ensemble-observed.ts";
 import { healthOf } from "../plan/health.ts";
-import { claimSecretName, publish, type Access, type ClaimReading } from "./claim-secret.ts";
+import type { ClaimReadings } from "./claim-readings.ts";
+import { claimSecretName, type Access, type ClaimReading } from "./claim-secret.ts";
 import { overlapEndMsOf, wantsRotation, type Login } from "./logins.ts";
 import { loadedBy, mayServe, type Member } from "./served-tenants.ts";
 
@@ -16,7 +16,7 @@ const USAGE_MS = 300_000;
 const WARNING_MS = 86_400_000;
 
 export interface ClaimContext extends Access {
-  readonly client: KubeClient;
+  readonly secrets: ClaimReadings;
   readonly members: readonly Member[];
   readonly reading: ClaimReading;
   readonly nowMs: number;
@@ -24,7 +24,7 @@ export interface ClaimContext extends Access {
 
 /** Returns null during a failover. @throws what has failed for this claim. */
 export async function reconcileClaim(claim: Claim, context: ClaimContext): Promise<Report | null> {
-  const { client, ensemble, members, tenant, login, reading } = context;
+  const { secrets, ensemble, members, tenant, login, reading } = context;
   if (reading.live === null) throw reading.failure;
   const previousPassword = describeOverlap(claim, login, context);
   const answering = members.filter(({ report }) => report?.isSynced === true);
@@ -47,7 +47,7 @@ export async function reconcileClaim(claim: Claim, context: ClaimContext): Promi
   const facts = { path, previousPassword, quota: { znodes, bytes }, ...usage };
   if (seen.state !== "Ready")
     return { phase: seen.state, message: describeState(seen.state, tenant), facts };
-  await publish(client, claim, context, reading.live);
+  await secrets.publish(claim, context, reading.live);
   const secretName = claimSecretName(claim);
   const all = { ...facts, secretName };
   // An overlap ends on time, whatever has happened to the team's own Secret.

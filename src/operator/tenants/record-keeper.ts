@@ -6,15 +6,18 @@ import { readAccepted } from "../api/index.ts";
 import type { EnsembleStatus } from "../api/status-schema.ts";
 import type { Owner } from "../desired/child.ts";
 import { grantedNamespaces } from "../desired/tenancy.ts";
+import { hashOf } from "../objects/applied-children.ts";
 import { FreshReader, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { putSecret } from "../objects/put-secret.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import { TENANT, claimsOn, isWatched, type Claim } from "../objects/tenant-claims.ts";
 import { OperatorError } from "../operator-error.ts";
 import { randomSecret, userOf } from "../tenant-grants.ts";
-import { readClaimSecrets, type ClaimReading } from "./claim-secret.ts";
+import { isTransient, type ClaimReadings } from "./claim-readings.ts";
+import type { ClaimReading } from "./claim-secret.ts";
 import { UNCLAIMED, nextLogin, type Login } from "./logins.ts";
 import { memberSecretOf, readRecords, textsOf, type Records } from "./member-secret.ts";
+import { RecentReads } from "./recent-reads.ts";
 import { noteRevoked, withoutRevoked } from "./revoked-passwords.ts";
 import { entryOf, readOwnSecret } from "./secrets.ts";
 
@@ -37,6 +40,7 @@ export interface StoredPlan extends Plan {
 export interface RecordKeeperOptions {
   readonly client: KubeClient;
   readonly timers: Timers;
+  readonly secrets: ClaimReadings;
   /** Empty for the whole cluster. */
   readonly namespaces: readonly string[];
   readonly mayAct: () => boolean;
@@ -54,17 +58,43 @@ export class RecordKeeper {
   readonly #options: RecordKeeperOptions;
   /** The last records by key, in case the members' Secret is deleted; null without tenancy. */
   readonly #known = new Map<string, { readonly uid: string; readonly records: Records | null }>();
+  /** The members' Secrets, by key. */
+  readonly #stored: RecentReads<KubeObject>;
 
   constructor(options: RecordKeeperOptions) {
     this.#options = options;
+    this.#stored = new RecentReads(options.timers);
   }
 
   forget(ensemble: ObjectName): void {
     this.#known.delete(keyOf(ensemble));
+    this.expire(ensemble);
+  }
+
+  /** Makes the next call of `store()` read the members' Secret. */
+  expire(ensemble: ObjectName): void {
+    this.#stored.forget(keyOf(ensemble));
   }
 
   /** Brings the members' Secret up to date. Returns null for an ensemble without tenancy. */
   async store(cached: Claimed): Promise<StoredPlan | null> {
+    const { ensemble, uid } = cached.owner;
+    const key = keyOf(ensemble.metadata);
+    // The conditions change when a pod is replaced, which needs the Secret.
+    const version = hashOf([uid, ensemble.status?.acceptedSpec, ensemble.status?.conditions]);
+    const secret = this.#stored.recall(key, version);
+    const records = readRecords(secret);
+    if (secret !== undefined && records !== undefined) {
+      const plan = await this.#plan(cached, records, false);
+      if (isStoredIn(secret, plan)) return { ...plan, secret };
+    }
+    this.#stored.forget(key);
+    const stored = await this.#update(cached);
+    if (stored?.owner.ensemble.spec.tenancy) this.#stored.remember(key, version, stored.secret);
+    return stored;
+  }
+
+  async #update(cached: Claimed): Promise<StoredPlan | null> {
     const { client, mayAct } = this.#options;
     const { ensemble, uid } = cached.owner;
     const key = keyOf(ensemble.metadata);
@@ -83,18 +113,18 @@ export class RecordKeeper {
       return null;
     }
     const before = readRecords(live) ?? last ?? { salt: randomSecret(), logins: {} };
-    let plan = await this.#plan(cached, before);
-    // The cache only shows that there is something to do. It may lack a claim or a grant.
-    if (Object.entries(textsOf(plan)).some(([entry, text]) => entryOf(live, entry) !== text))
-      plan = await this.#plan(await this.#readAgain(cached), before);
+    let plan = await this.#plan(cached, before, false);
+    // The caches only show that there is something to do. They may lack a claim or a grant.
+    if (!isStoredIn(live, plan))
+      plan = await this.#plan(await this.#readAgain(cached), before, true);
     if (!mayAct()) throw new KubeError("CANCELLED", "This operator is not the leader");
     const secret = await putSecret(client, wanted, { texts: textsOf(plan) }, live);
     this.#known.set(key, { uid, records: plan.owner.ensemble.spec.tenancy ? plan.records : null });
     return { ...plan, secret };
   }
 
-  async #plan({ owner, claims }: Claimed, last: Records): Promise<Plan> {
-    const { client, timers, namespaces } = this.#options;
+  async #plan({ owner, claims }: Claimed, last: Records, isFresh: boolean): Promise<Plan> {
+    const { secrets, timers, namespaces } = this.#options;
     const grants = new Map(owner.ensemble.spec.tenancy?.tenants?.map((one) => [userOf(one), one]));
     const claimOf = new Map(claims.map((claim) => [claim.user, claim]));
     const before = noteRevoked(last, (user, { uid }) => {
@@ -112,7 +142,7 @@ export class RecordKeeper {
       // A claim that the operator cannot see may well exist.
       let login = isWatched(grant.namespace, namespaces) ? undefined : known;
       if (claim !== undefined) {
-        const reading = withoutRevoked(await readClaimSecrets(client, claim), claim, before);
+        const reading = withoutRevoked(await secrets.read(claim, isFresh), claim, before);
         readings.set(claim, reading);
         const stored = known?.uid === claim.object.metadata.uid ? known : undefined;
         // A Secret that cannot be read may have a password that is in use.
@@ -137,23 +167,24 @@ export class RecordKeeper {
     const { client, namespaces } = this.#options;
     const owner = ownerOf(await new FreshReader(client).get(ENSEMBLE, ensemble.metadata));
     if (owner?.uid !== uid) throw new KubeError("CONFLICT", "The ensemble is gone");
-    const list = async (selection = {}): Promise<Claim[]> =>
-      claimsOn(ensemble.metadata, (await client.list(TENANT, selection)).objects);
-    if (namespaces.length === 0) return { owner, claims: await list() };
-    const granted = grantedNamespaces(owner.ensemble);
-    const lists = namespaces.map(async (namespace) => {
-      const inCache = claims.filter((claim) => claim.namespace === namespace);
-      if (!granted.includes(namespace)) return inCache;
-      return list({ namespace }).catch((error: unknown) => {
+    const granted = grantedNamespaces(owner.ensemble).filter((one) => isWatched(one, namespaces));
+    // Claims in other namespaces get no login, whatever the cache says.
+    const current = claims.filter(({ namespace }) => !granted.includes(namespace));
+    for (const namespace of granted) {
+      try {
+        const { objects } = await client.list(TENANT, { namespace });
+        current.push(...claimsOn(ensemble.metadata, objects));
+      } catch (error) {
         // The operator's role is deleted with a namespace.
-        if (error instanceof KubeError && error.code === "FORBIDDEN") return inCache;
-        throw error;
-      });
-    });
-    return { owner, claims: (await Promise.all(lists)).flat() };
+        const isForbidden = error instanceof KubeError && error.code === "FORBIDDEN";
+        if (!isForbidden || namespaces.length === 0) throw error;
+        current.push(...claims.filter((claim) => claim.namespace === namespace));
+      }
+    }
+    return { owner, claims: current };
   }
 }
 
-function isTransient(failure: unknown): boolean {
-  return failure instanceof KubeError && failure.code !== "FORBIDDEN";
+function isStoredIn(secret: KubeObject | undefined, plan: Plan): boolean {
+  return Object.entries(textsOf(plan)).every(([entry, text]) => entryOf(secret, entry) === text);
 }

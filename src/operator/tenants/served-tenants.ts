@@ -1,12 +1,12 @@
 /** Finds out which tenants the members have loaded, and has their kubelets deliver the rest. */
 import type { Tenant } from "../../config/index.ts";
 import { POD, isPodReady, podIpOf, podSpecOf } from "../../kube/index.ts";
-import type { KubeClient, KubeObject } from "../../kube/index.ts";
+import type { KubeClient, KubeObject, WorkRun } from "../../kube/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { memberIdOf } from "../desired/member-names.ts";
 import { TENANTS_MOUNT } from "../desired/tenancy.ts";
 import type { MemberAccess } from "../members/member-access.ts";
-import { FreshReader, annotationsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
+import { annotationsOf, isBeingDeleted, type ClusterReader } from "../objects/cluster-reader.ts";
 import { FIELD_MANAGER } from "../objects/resources.ts";
 import type { ObservedReport, ReportedTenant } from "../plan/ensemble-observed.ts";
 
@@ -24,18 +24,18 @@ export interface Member {
 }
 
 export async function askMembers(
-  tools: { readonly client: KubeClient; readonly members: Pick<MemberAccess, "readReports"> },
+  tools: { readonly reader: ClusterReader; readonly members: Pick<MemberAccess, "readReports"> },
   ensemble: Ensemble,
-  signal: AbortSignal,
+  run: WorkRun,
 ): Promise<Member[]> {
-  const pods = (await new FreshReader(tools.client).list(POD, ensemble.metadata)).flatMap((pod) => {
+  const pods = (await tools.reader.list(POD, ensemble.metadata)).flatMap((pod) => {
     const sid = memberIdOf(pod.metadata.name);
     const podIp = podIpOf(pod);
     return sid === null || podIp === null ? [] : { sid, podIp, pod };
   });
   // Members report their state without a login.
-  const target = { ensemble, members: pods, adminPassword: "", imported: null };
-  const reports = await tools.members.readReports(target, signal);
+  const target = { ensemble, members: pods, adminPassword: "", imported: null, hurry: run.hurry };
+  const reports = await run.waitFor(tools.members.readReports(target, run.signal));
   return pods.map(({ sid, pod }) => {
     const hasVolume = podSpecOf(pod).volumes?.some(({ name }) => name === TENANTS_MOUNT.name);
     return { pod, hasVolume: hasVolume === true, report: reports.get(sid) };
@@ -52,6 +52,13 @@ export function loadedBy({ report }: Member, { revision }: Tenant): ReportedTena
   return report?.tenants?.find((one) => one.revision === revision);
 }
 
+/** Whether a member reports other tenants than these. */
+export function hasOthers(member: Member, tenants: readonly Tenant[]): boolean {
+  const loaded = member.report?.tenants;
+  if (loaded === undefined) return false;
+  return loaded.length !== tenants.length || tenants.some((one) => !loadedBy(member, one));
+}
+
 /**
  * A kubelet updates a pod's files when the pod changes, and otherwise about every minute. It may
  * see the mark before the Secret, so the pods of late members are marked again. Returns whether any
@@ -64,13 +71,10 @@ export async function markPods(
   tenants: readonly Tenant[],
 ): Promise<boolean> {
   const marks = members.flatMap((member) => {
-    const { pod, hasVolume, report } = member;
+    const { pod, hasVolume } = member;
     const [version, count = "0"] = annotationsOf(pod)[MARK]?.split("/") ?? [];
-    const isLate =
-      report?.tenants !== undefined &&
-      (report.tenants.length !== tenants.length || tenants.some((one) => !loadedBy(member, one)));
     const next = version === resourceVersion ? Number(count) + 1 : 0;
-    const isDue = next === 0 || (isLate && next <= REMINDERS_MAX);
+    const isDue = next === 0 || (hasOthers(member, tenants) && next <= REMINDERS_MAX);
     if (!hasVolume || !isDue || isBeingDeleted(pod)) return [];
     const { name, namespace = "", uid } = pod.metadata;
     const metadata = {

@@ -3,23 +3,24 @@
  * controller, so that ensembles are still managed whatever fails here, or if its CRD is missing.
  */
 import { CONFIG_MAP, ControllerBase, KubeError, keyOf, nameOf } from "../../kube/index.ts";
-import type { ControllerDependencies, ObjectName } from "../../kube/index.ts";
-import type { ResourceType, WorkResult } from "../../kube/index.ts";
+import type { ControllerDependencies, KubeObject, ObjectName } from "../../kube/index.ts";
+import type { ResourceType, WorkResult, WorkRun } from "../../kube/index.ts";
 import type { Labels, Owner } from "../desired/child.ts";
 import { bundleName } from "../desired/tls.ts";
 import type { MemberAccess } from "../members/member-access.ts";
 import { isOurs } from "../objects/child-writer.ts";
-import { FreshReader } from "../objects/cluster-reader.ts";
+import { FreshReader, type ClusterReader } from "../objects/cluster-reader.ts";
 import type { OtherOperators } from "../objects/other-operators.ts";
 import type { Report } from "../objects/phase-status.ts";
 import { REFUSED_MS, Reporter, type ReporterOptions } from "../objects/reporter.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import { TENANT, claimsOn, isWatched, readClaim, type Claim } from "../objects/tenant-claims.ts";
+import { ClaimReadings } from "./claim-readings.ts";
 import { UNCLAIMED } from "./logins.ts";
 import { tenantsOf } from "./member-secret.ts";
 import { reconcileClaim } from "./reconcile-claim.ts";
 import { RecordKeeper, ownerOf, type StoredPlan } from "./record-keeper.ts";
-import { askMembers, markPods } from "./served-tenants.ts";
+import { askMembers, hasOthers, markPods } from "./served-tenants.ts";
 
 const WORKERS_MAX = 4;
 
@@ -31,6 +32,8 @@ export interface TenantControllerOptions extends ControllerDependencies, Reporte
   readonly members: Pick<MemberAccess, "readReports">;
   readonly others: Pick<OtherOperators, "find">;
   readonly mayAct: () => boolean;
+  /** Returns a reader of the pods and children of ensembles, which may be behind. */
+  readonly children: () => ClusterReader;
   /** Queues an ensemble for reconciliation. */
   readonly wake: (ensemble: string) => void;
 }
@@ -38,20 +41,23 @@ export interface TenantControllerOptions extends ControllerDependencies, Reporte
 export class TenantController extends ControllerBase {
   readonly #options: TenantControllerOptions;
   readonly #reporter: Reporter;
+  readonly #secrets: ClaimReadings;
   readonly #records: RecordKeeper;
   /** The key of the ensemble that each claim names, which is unknown once the claim is gone. */
   readonly #ensembleKeys = new Map<string, string>();
 
   constructor(options: TenantControllerOptions) {
-    super(options, [{ type: ENSEMBLE }, { type: TENANT }], WORKERS_MAX);
+    super(options, [{ type: ENSEMBLE }, { type: TENANT, groupOf: ensembleKeyOf }], WORKERS_MAX);
     this.#options = options;
     this.#reporter = new Reporter(options);
-    this.#records = new RecordKeeper(options);
+    this.#secrets = new ClaimReadings(options);
+    this.#records = new RecordKeeper({ ...options, secrets: this.#secrets });
   }
 
   /** Returns the claims that name an ensemble; null while they are unknown. */
   claimsOn(ensemble: ObjectName): Claim[] | null {
-    return this.cache.hasSynced ? claimsOn(ensemble, this.cache.all(TENANT)) : null;
+    if (!this.cache.hasSynced) return null;
+    return claimsOn(ensemble, this.cache.inGroup(TENANT, keyOf(ensemble)));
   }
 
   protected override changed(type: ResourceType, name: ObjectName): void {
@@ -61,7 +67,7 @@ export class TenantController extends ControllerBase {
 
   #claimChanged(name: ObjectName): void {
     const object = this.cache.get(TENANT, name);
-    const now = object && keyOf(readClaim(object).spec.ensemble);
+    const now = object && ensembleKeyOf(object);
     for (const key of [this.#ensembleKeys.get(keyOf(name)) ?? [], now ?? []].flat()) {
       this.queue.add(key);
       this.#options.wake(key);
@@ -70,13 +76,14 @@ export class TenantController extends ControllerBase {
     else this.#ensembleKeys.set(keyOf(name), now);
   }
 
-  protected override async work(key: string, signal: AbortSignal): Promise<WorkResult> {
+  protected override async work(key: string, run: WorkRun): Promise<WorkResult> {
     const { others, namespaces, mayAct } = this.#options;
     const name = nameOf(key);
     const object = this.cache.get(ENSEMBLE, name);
     if (object === undefined) this.#records.forget(name);
     if (!mayAct()) return {};
-    if (object && (await others.find(object)) !== null) return { requeueAfterMs: REFUSED_MS };
+    if (object && (await others.find(object)) !== null)
+      return { requeueAfterMs: REFUSED_MS, isPoll: true };
     const claims = this.claimsOn(name) ?? [];
     const owner = ownerOf(object);
     if (owner === null) {
@@ -94,14 +101,18 @@ export class TenantController extends ControllerBase {
       });
       throw error;
     });
-    return stored === null ? this.#reportAll(claims, notGranted) : this.#serve(stored, signal);
+    return stored === null ? this.#reportAll(claims, notGranted) : this.#serve(stored, run);
   }
 
-  async #serve(plan: StoredPlan, signal: AbortSignal): Promise<WorkResult> {
+  async #serve(plan: StoredPlan, run: WorkRun): Promise<WorkResult> {
     const { client, timers } = this.#options;
     const { ensemble } = plan.owner;
     const tenants = tenantsOf(plan);
-    const members = await askMembers(this.#options, ensemble, signal);
+    // A password that replaces another one is published only if no pod can have been missed.
+    const reader = isRotating(plan) ? new FreshReader(client) : this.#options.children();
+    const members = await askMembers({ ...this.#options, reader }, ensemble, run);
+    // Somebody else may have changed their Secret.
+    if (members.some((one) => hasOthers(one, tenants))) this.#records.expire(ensemble.metadata);
     let isChanging = await markPods(client, members, plan.secret, tenants);
     const ca = await this.#readCa(plan.owner);
     const retry = await this.#reportAll(plan.claims, async (claim) => {
@@ -111,20 +122,21 @@ export class TenantController extends ControllerBase {
       const tenant = tenants.find(({ name }) => name === claim.user);
       if (login === undefined || login.uid === UNCLAIMED || tenant === undefined)
         throw reading.failure;
-      const context = { client, ensemble, ca, members, tenant, login, reading };
+      const context = { secrets: this.#secrets, ensemble, ca, members, tenant, login, reading };
       const report = await reconcileClaim(claim, { ...context, nowMs: timers.wallMs() });
       isChanging ||= report !== null && report.phase !== claim.status.phase;
       return report;
     });
     const isWaiting = [...plan.readings.keys()].some(({ status }) => status.phase !== "Ready");
-    return { requeueAfterMs: isChanging ? SOON_MS : isWaiting ? REFUSED_MS : IDLE_MS, ...retry };
+    if (isChanging || retry.requeueAfterMs !== undefined) return { requeueAfterMs: SOON_MS };
+    return { requeueAfterMs: isWaiting ? REFUSED_MS : IDLE_MS, isPoll: true };
   }
 
   async #readCa(owner: Owner): Promise<string | undefined> {
     const { ensemble } = owner;
     if (ensemble.status?.tlsConnectString === undefined) return undefined;
     const name = { ...ensemble.metadata, name: bundleName(ensemble) };
-    const bundle = await new FreshReader(this.#options.client).get(CONFIG_MAP, name);
+    const bundle = await this.#options.children().get(CONFIG_MAP, name);
     if (bundle === undefined || !isOurs(bundle, owner)) return undefined;
     return (bundle["data"] as Labels | undefined)?.["ca.crt"];
   }
@@ -148,6 +160,17 @@ export class TenantController extends ControllerBase {
     }
     return result;
   }
+}
+
+function ensembleKeyOf(claim: KubeObject): string {
+  return keyOf(readClaim(claim).spec.ensemble);
+}
+
+/** Whether a claim's Secret has another password than its login. */
+function isRotating({ readings, records }: StoredPlan): boolean {
+  return [...readings].some(([{ user }, { published }]) => {
+    return published !== undefined && published.password !== records.logins[user]?.password;
+  });
 }
 
 function notGranted({ namespace, name, spec }: Claim): Report {

@@ -21,7 +21,6 @@ import {
   isOf,
   isIn,
   isSame,
-  keyOf,
   refusalOf,
   targetOf,
   verbOf,
@@ -60,7 +59,8 @@ export class FakeApiServer {
   /** Returns the refusal of a request, or null if the request is not refused. */
   refuses: (request: SeenRequest) => Refusal | null = () => null;
   readonly #server: Server;
-  readonly #objects = new Map<string, Stored>();
+  /** By collection, then by `namespace/name`. */
+  readonly #collections = new Map<string, Map<string, Stored>>();
   readonly #changes: Change[] = [];
   readonly #watches = new Map<ServerResponse, Target>();
   readonly #faults = new Map<Verb, Responder[]>();
@@ -124,13 +124,11 @@ export class FakeApiServer {
 
   /** Returns all objects of a kind. */
   all(plural: string): Stored[] {
-    return [...this.#objects]
-      .filter(([key]) => key.startsWith(`${plural}/`))
-      .map(([, object]) => object);
+    return [...this.#objectsOf(plural).values()];
   }
 
   get(plural: string, name: string, namespace = "default"): Stored | undefined {
-    return this.#objects.get(`${plural}/${namespace}/${name}`);
+    return this.#objectsOf(plural).get(`${namespace}/${name}`);
   }
 
   /** Changes an existing object. Fields that are not named stay. */
@@ -151,10 +149,10 @@ export class FakeApiServer {
   }
 
   remove(plural: string, name: string, namespace = "default"): void {
-    const key = `${plural}/${namespace}/${name}`;
-    const object = this.#objects.get(key);
-    if (object === undefined) throw new Error(`There is no ${key}`);
-    this.#objects.delete(key);
+    const key = `${namespace}/${name}`;
+    const object = this.#objectsOf(plural).get(key);
+    if (object === undefined) throw new Error(`There is no ${plural}/${key}`);
+    this.#objectsOf(plural).delete(key);
     this.#version += 1;
     const metadata = { ...object.metadata, resourceVersion: String(this.#version) };
     this.#record({ collection: plural, type: "DELETED", object: { ...object, metadata } });
@@ -218,8 +216,7 @@ export class FakeApiServer {
   }
 
   #answer(response: ServerResponse, request: SeenRequest, target: Target): void {
-    const key = `${target.collection}/${target.namespace ?? ""}/${target.name ?? ""}`;
-    const held = this.#objects.get(key);
+    const held = this.get(target.collection, target.name ?? "", target.namespace ?? "");
     switch (request.verb) {
       case "LIST": {
         this.#list(response, request, target);
@@ -263,17 +260,14 @@ export class FakeApiServer {
   }
 
   #list(response: ServerResponse, request: SeenRequest, target: Target): void {
-    const prefix = `${target.collection}/`;
-    const all = [...this.#objects].filter(
-      ([key, object]) => key.startsWith(prefix) && isIn(target, object),
-    );
+    const all = this.all(target.collection).filter((object) => isIn(target, object));
     const from = Number(request.query.get("continue") ?? 0);
     const to = from + Number(request.query.get("limit") ?? all.length);
     const metadata = {
       resourceVersion: String(this.#version),
       ...(to < all.length ? { continue: String(to) } : {}),
     };
-    const items = all.slice(from, to).map(([, object]) => object);
+    const items = all.slice(from, to);
     sendJson(response, 200, { kind: "List", metadata, items: items.length === 0 ? null : items });
   }
 
@@ -312,7 +306,8 @@ export class FakeApiServer {
       sendStatus(response, 415, "UnsupportedMediaType");
       return;
     }
-    if (request.verb === "POST" && this.#objects.has(keyOf(target, manifest))) {
+    const { collection, namespace = "" } = target;
+    if (request.verb === "POST" && this.get(collection, manifest.metadata.name, namespace)) {
       sendStatus(response, 409, "AlreadyExists");
       return;
     }
@@ -367,8 +362,8 @@ export class FakeApiServer {
 
   #store(collection: string, namespace: string, object: Json): Stored {
     const given = object["metadata"] as { name: string } & Json;
-    const key = `${collection}/${namespace}/${given.name}`;
-    const held = this.#objects.get(key);
+    const key = `${namespace}/${given.name}`;
+    const held = this.#objectsOf(collection).get(key);
     const before = held?.metadata["generation"] as number | undefined;
     const isSameSpec = isDeepStrictEqual(held?.["spec"], object["spec"]);
     const generation = isSameSpec ? (before ?? 1) : (before ?? 0) + 1;
@@ -380,9 +375,15 @@ export class FakeApiServer {
     const uid = held?.metadata.uid ?? `uid-${this.#version}`;
     const metadata = { ...given, uid, generation, resourceVersion: String(this.#version) };
     const stored: Stored = { ...object, metadata };
-    this.#objects.set(key, stored);
+    this.#objectsOf(collection).set(key, stored);
     this.#record({ collection, type: held === undefined ? "ADDED" : "MODIFIED", object: stored });
     return stored;
+  }
+
+  #objectsOf(collection: string): Map<string, Stored> {
+    const objects = this.#collections.get(collection) ?? new Map<string, Stored>();
+    this.#collections.set(collection, objects);
+    return objects;
   }
 
   #record(event: Omit<Change, "version">): void {

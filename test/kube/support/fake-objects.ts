@@ -47,7 +47,7 @@ export function isIn({ namespace, labels, only }: Target, object: Stored): boole
   const held = (metadata["labels"] ?? {}) as Json;
   return labels.split(",").every((one) => {
     const [key = "", value] = one.split("=");
-    return key === "" || held[key] === value;
+    return key === "" || (value === undefined ? key in held : held[key] === value);
   });
 }
 
@@ -79,10 +79,6 @@ export function verbOf(method: string | undefined, url: URL, target: Target): Ve
   if (method !== "GET") return method as Verb;
   if (target.name !== undefined) return "GET";
   return url.searchParams.get("watch") === "true" ? "WATCH" : "LIST";
-}
-
-export function keyOf(target: Target, manifest: Stored): string {
-  return `${target.collection}/${target.namespace ?? ""}/${manifest.metadata.name}`;
 }
 
 /** Returns the answer to a change that an API server never accepts, or null for other changes. */

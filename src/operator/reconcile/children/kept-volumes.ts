@@ -4,15 +4,19 @@
  */
 import { KubeError, VOLUME, type KubeClient, type KubeObject } from "../../../kube/index.ts";
 import type { PatchStep } from "../../../kube/index.ts";
+import type { Timers } from "../../../system/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import { homeOf } from "../../desired/member-names.ts";
 import { hashOf } from "../../objects/applied-children.ts";
-import { annotationsOf } from "../../objects/cluster-reader.ts";
+import { annotationsOf, labelsOf } from "../../objects/cluster-reader.ts";
 import { FIELD_MANAGER } from "../../objects/resources.ts";
 
 const KEPT_FOR = "ensemble.dev/kept-for";
 const KEPT = "ensemble.dev/kept";
 const NOTE_PATH = `/metadata/annotations/${KEPT.replace("/", "~1")}`;
+
+/** The time for which ensembles share one list of kept volumes. */
+const SHARED_MS = 30_000;
 
 const APPLY = { fieldManager: FIELD_MANAGER, force: true };
 
@@ -42,11 +46,49 @@ interface VolumeSpec {
   };
 }
 
+/** Tells which ensembles have kept volumes, so that an operator's start needs no list for each. */
+export class KeptLabels {
+  readonly #timers: Timers;
+  #last: { readonly labels: Promise<ReadonlySet<unknown>>; readonly readMs: number } | null = null;
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  /** @throws KubeError */
+  async has(client: KubeClient, label: string): Promise<boolean> {
+    const readMs = this.#timers.monotonicMs();
+    if (this.#last === null || readMs - this.#last.readMs >= SHARED_MS) {
+      this.#last = { labels: this.#list(client), readMs };
+    }
+    return (await this.#last.labels).has(label);
+  }
+
+  expire(): void {
+    this.#last = null;
+  }
+
+  async #list(client: KubeClient): Promise<ReadonlySet<unknown>> {
+    try {
+      const { objects } = await client.list(VOLUME, { labelSelector: KEPT_FOR });
+      return new Set(objects.map(({ metadata }) => labelsOf(metadata)[KEPT_FOR]));
+    } catch (error) {
+      if (!isForbidden(error)) this.expire();
+      throw error;
+    }
+  }
+}
+
 export class KeptVolumes {
+  readonly #shared: KeptLabels | undefined;
   /** Undefined if there may be any. */
   #known: readonly [] | null | undefined;
   /** By claim uid, for the fields that do not change. Empty if the volume is unreadable. */
   readonly #specs = new Map<string, Partial<VolumeSpec>>();
+
+  constructor(shared?: KeptLabels) {
+    this.#shared = shared;
+  }
 
   async volumeOf(client: KubeClient, claim: KubeObject): Promise<Partial<VolumeSpec>> {
     const name = volumeNameOf(claim);
@@ -71,15 +113,19 @@ export class KeptVolumes {
   async read(client: KubeClient, ensemble: Ensemble, isUrgent: boolean) {
     if (this.#known !== undefined && !isUrgent) return this.#known;
     try {
-      const labelSelector = `${KEPT_FOR}=${labelOf(ensemble)}`;
-      const { objects } = await client.list(VOLUME, { labelSelector });
+      const label = labelOf(ensemble);
+      const mayHaveAny = isUrgent || ((await this.#shared?.has(client, label)) ?? true);
+      const labelSelector = `${KEPT_FOR}=${label}`;
+      const objects = mayHaveAny ? (await client.list(VOLUME, { labelSelector })).objects : [];
       this.#known = objects.length === 0 ? [] : undefined;
+      // The shared list may be older than these volumes.
+      if (isUrgent && objects.length > 0) this.#shared?.expire();
       return objects.map((object): KeptVolume => {
         const note = JSON.parse(annotationsOf(object)[KEPT] ?? "{}") as Note;
         return { ...note, object, isRecalled: specOf(object).claimRef?.uid === undefined };
       });
     } catch (error) {
-      if (!(error instanceof KubeError) || error.code !== "FORBIDDEN") throw error;
+      if (!isForbidden(error)) throw error;
       this.#known = null;
       return null;
     }
@@ -100,8 +146,16 @@ export class KeptVolumes {
     const annotations = { [KEPT]: JSON.stringify(note) };
     const metadata = { name, uid, resourceVersion, labels, annotations };
     const spec = { persistentVolumeReclaimPolicy: "Retain" };
-    await client.apply(VOLUME, { apiVersion: "v1", kind: VOLUME.kind, metadata, spec }, APPLY);
+    try {
+      await client.apply(VOLUME, { apiVersion: "v1", kind: VOLUME.kind, metadata, spec }, APPLY);
+    } finally {
+      this.#shared?.expire();
+    }
   }
+}
+
+function isForbidden(error: unknown): boolean {
+  return error instanceof KubeError && error.code === "FORBIDDEN";
 }
 
 function topologyKeysOf({ nodeAffinity, hostPath }: Partial<VolumeSpec>): string[] {

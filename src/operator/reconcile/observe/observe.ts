@@ -14,6 +14,7 @@ import { needsOf, type MemberNeeds } from "../../member-file-problems.ts";
 import type { EnsembleTarget, MemberAccess } from "../../members/member-access.ts";
 import { leaderSidOf } from "../../members/member-reports.ts";
 import { operatorDigest } from "../../members/operator-digest.ts";
+import type { ReleaseCache } from "../../members/release-cache.ts";
 import type { AppliedChildren } from "../../objects/applied-children.ts";
 import { isBeingDeleted, type ClusterReader, type FullName } from "../../objects/cluster-reader.ts";
 import type {
@@ -65,6 +66,7 @@ export interface ObserveOptions {
   readonly client: KubeClient;
   readonly nodes: NodeCache;
   readonly keptVolumes: KeptVolumes;
+  readonly releases: ReleaseCache;
   readonly isBlocked: NonNullable<EnsembleObserved["isBlocked"]>;
   readonly applied: AppliedChildren;
   /** Whether to read the current state of everything, and rely on nothing that is remembered. */
@@ -112,8 +114,9 @@ export async function observe(
   const pods = bySid(await reader.list(POD, name), ({ metadata }) => metadata.name);
   const claims = await reader.list(CLAIM, name);
   const plain = targetOf(subject, pods);
+  if (options.isFresh) options.releases.clear();
   const [releases, answers] = await Promise.all([
-    options.members.readReleases(plain, signal),
+    options.releases.read(plain, pods, (unknown) => options.members.readReleases(unknown, signal)),
     options.members.readReports(plain, signal),
   ]);
   const oldReleases = findOldReleases(subject, releases, pods, live.sets);

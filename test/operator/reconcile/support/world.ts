@@ -10,6 +10,7 @@ import type { KubeObject } from "../../../../src/kube/index.ts";
 import { BackupController } from "../../../../src/operator/backup/index.ts";
 import { findWantedRestore } from "../../../../src/operator/backup/wanted-restore.ts";
 import { describeFieldsInUse } from "../../../../src/operator/fields-in-use.ts";
+import type { EnsembleTarget } from "../../../../src/operator/members/member-access.ts";
 import { OtherOperators } from "../../../../src/operator/objects/other-operators.ts";
 import { Controller } from "../../../../src/operator/reconcile/controller.ts";
 import { TenantController } from "../../../../src/operator/tenants/index.ts";
@@ -54,6 +55,8 @@ export class World {
   readonly complaints: string[] = [];
   /** Whether each write of the operator is followed by its restart. */
   restartsOperator = false;
+  /** Called before members are asked for their reports, which it may delay. */
+  beforeReports?: (target: EnsembleTarget, signal: AbortSignal) => Promise<void>;
   #writes = 0;
   readonly #fixture: Fixture;
   readonly #members = new Map<string, FakeMembers>();
@@ -169,12 +172,16 @@ export class World {
       instance: identity ?? "operator-0",
     });
     const others = new OtherOperators({ client, timers, lease: this.lease });
+    const readReports = async (target: EnsembleTarget, signal: AbortSignal) => {
+      await this.beforeReports?.(target, signal);
+      return this.members(target.ensemble.metadata.name).readReports(target);
+    };
     let election: LeaderElection | undefined;
     const controller = new Controller({
       ...dependencies,
       members: {
         readReleases: (target) => this.members(target.ensemble.metadata.name).readReleases(target),
-        readReports: (target) => this.members(target.ensemble.metadata.name).readReports(target),
+        readReports,
         readMembership: (target) =>
           this.members(target.ensemble.metadata.name).readMembership(target),
         readImport: (source) => this.members().readImport(source),
@@ -222,10 +229,8 @@ export class World {
     const tenants: TenantController | undefined = this.hasTenants
       ? new TenantController({
           ...{ ...dependencies, events, others, namespaces: this.namespaces },
-          members: {
-            readReports: (target) =>
-              this.members(target.ensemble.metadata.name).readReports(target),
-          },
+          children: () => controller.reader,
+          members: { readReports },
           mayAct: () => true,
           wake: (key) => controller.queue.add(key),
         })

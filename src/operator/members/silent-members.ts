@@ -1,0 +1,78 @@
+/**
+ * Remembers the addresses at which a request has just timed out. A request in a hurry gives such a
+ * member less time. It still asks, so no answer from the past ever stands in for a present one.
+ */
+import type { Answer } from "../../admin/index.ts";
+import type { Timers } from "../../system/index.ts";
+
+/** Far longer than a healthy member needs. */
+const HURRIED_TIMEOUT_MS = 250;
+
+/** After this time, a member gets the full timeout again, even in a hurry. */
+const SILENT_MS_MAX = 60_000;
+
+export interface Patience {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+  /** See `EnsembleTarget.hurry`. */
+  readonly hurry: AbortSignal | undefined;
+}
+
+export class SilentMembers {
+  readonly #timers: Timers;
+  /** When the last request timed out, by address, oldest first. */
+  readonly #timedOutMs = new Map<string, number>();
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  /** Runs `request`, which must end with a failure when its signal aborts. */
+  async ask<T>(
+    address: string,
+    { timeoutMs, signal, hurry }: Patience,
+    request: (limited: AbortSignal) => Promise<Answer<T>>,
+  ): Promise<Answer<T>> {
+    const limited = new AbortController();
+    const end = (): void => limited.abort();
+    const cancels = [
+      whenAborted(signal, end),
+      this.#timers.start(timeoutMs, () => {
+        this.#note(address);
+        end();
+      }),
+    ];
+    if (hurry !== undefined && this.#isSilent(address)) {
+      const endInHurry = (): void => void cancels.push(whenAborted(hurry, end));
+      cancels.push(this.#timers.start(HURRIED_TIMEOUT_MS, endInHurry));
+    }
+    try {
+      const answer = await request(limited.signal);
+      if (answer.ok) this.#timedOutMs.delete(address);
+      return answer;
+    } finally {
+      for (const cancel of cancels) cancel();
+    }
+  }
+
+  #isSilent(address: string): boolean {
+    const timedOutMs = this.#timedOutMs.get(address) ?? -Infinity;
+    return this.#timers.monotonicMs() - timedOutMs < SILENT_MS_MAX;
+  }
+
+  #note(address: string): void {
+    this.#timedOutMs.delete(address);
+    for (const other of this.#timedOutMs.keys()) {
+      if (this.#isSilent(other)) break;
+      this.#timedOutMs.delete(other);
+    }
+    this.#timedOutMs.set(address, this.#timers.monotonicMs());
+  }
+}
+
+/** Returns a function that removes the listener. */
+function whenAborted(signal: AbortSignal, listener: () => void): () => void {
+  if (signal.aborted) listener();
+  else signal.addEventListener("abort", listener);
+  return () => signal.removeEventListener("abort", listener);
+}

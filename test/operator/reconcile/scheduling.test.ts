@@ -1,0 +1,181 @@
+/**
+ * What silent members and idle tenants cost, with the real controllers and simulated members.
+ * @module-tag slow
+ */
+import { once } from "node:events";
+import { expect, onTestFinished, test } from "vitest";
+import { WORKERS_MAX } from "../../../src/operator/reconcile/controller.ts";
+import { openBackupWorld } from "./support/backup-world.ts";
+import { Team, grantOf } from "./support/team.ts";
+import { World } from "./support/world.ts";
+
+const PLAIN = { tls: { enabled: false } };
+
+const namesOf = (prefix: string, count: number): string[] =>
+  Array.from({ length: count }, (_, index) => `${prefix}${index}`);
+
+async function open() {
+  const world = await World.open();
+  onTestFinished(() => world.close());
+  world.hasTenants = true;
+  const pass = async (seconds: number): Promise<void> => {
+    for (let step = 0; step < seconds * 5; step += 1) await world.step();
+  };
+  return {
+    world,
+    pass,
+    whenReady: (...names: string[]) =>
+      world.until(() => names.every((name) => world.condition("Ready", name) === "True/AsWanted")),
+    /** Returns the calls, apart from watches, in so many seconds. */
+    callsIn: async (seconds: number): Promise<string[]> => {
+      const from = world.server.requests.length;
+      await pass(seconds);
+      const calls = world.server.requests.slice(from).filter(({ verb }) => verb !== "WATCH");
+      return calls.map(({ verb, path }) => `${verb} ${path}`);
+    },
+  };
+}
+
+async function openWithTeams(count: number) {
+  const rig = await open();
+  const namespaces = namesOf("team-", count);
+  const teams = namespaces.map((namespace) => new Team(rig.world, namespace));
+  const tenants = [...namespaces, "late"].map((namespace) => grantOf(namespace));
+  rig.world.apply({ ...PLAIN, tenancy: { tenants } });
+  for (const team of teams) team.claim();
+  rig.world.startOperator();
+  for (const team of teams) await team.when("Ready");
+  await rig.whenReady("zk");
+  await rig.pass(10);
+  return { ...rig, teams, late: new Team(rig.world, "late") };
+}
+
+test("more silent ensembles than workers hold up no other ensemble or claim", async () => {
+  const { world, whenReady } = await open();
+  const silent = namesOf("silent", WORKERS_MAX + 1);
+  for (const name of silent) world.apply({ ...PLAIN, replicas: 1, tenancy: {} }, name);
+  let waiting = 0;
+  world.beforeReports = async ({ ensemble, members }, signal) => {
+    if (ensemble.metadata.name === "zk" || members.length === 0) return;
+    waiting += 1;
+    if (!signal.aborted) await once(signal, "abort");
+  };
+  world.startOperator();
+  // One request of each controller for each ensemble.
+  await world.until(() => waiting === 2 * silent.length);
+  const shop = new Team(world, "shop");
+  world.apply({ ...PLAIN, tenancy: { tenants: [grantOf("shop")] } });
+  shop.claim();
+  await whenReady("zk");
+  await shop.when("Ready");
+  expect(waiting).toBe(2 * silent.length);
+});
+
+test("more silent archivers than workers hold up no other schedule", async () => {
+  const { world, backups, create, want, whenPhase } = await openBackupWorld();
+  const { ask } = backups;
+  const release = Promise.withResolvers<void>();
+  const waiting = new Set<string>();
+  backups.ask = async (pod, ...request) => {
+    if (pod?.metadata.name.startsWith("silent") === true) {
+      waiting.add(pod.metadata.name);
+      await release.promise;
+    }
+    return ask(pod, ...request);
+  };
+  try {
+    want();
+    for (const name of namesOf("silent", 5)) {
+      create("EnsembleBackupStore", name, { s3: { bucket: name } });
+      create("EnsembleBackupSchedule", name, { store: name });
+    }
+    world.startOperator();
+    await world.until(() => waiting.size === 5);
+    create("EnsembleBackupSchedule");
+    await whenPhase("backupschedule", "zk", "Archiving");
+    expect(waiting.size).toBe(5);
+  } finally {
+    release.resolve();
+  }
+});
+
+test("an edit is applied in a hurry, but no pod is deleted in one", async () => {
+  const { world, whenReady } = await open();
+  world.hasTenants = false;
+  world.apply(PLAIN);
+  world.startOperator();
+  await whenReady("zk");
+  let mayHurry = false;
+  world.beforeReports = ({ hurry }) => Promise.resolve(void (mayHurry = hurry !== undefined));
+  const hurried = { applies: new Set<boolean>(), deletions: [] as boolean[] };
+  world.server.onDelete = () => void hurried.deletions.push(mayHurry);
+  world.server.refuses = ({ verb, path, query }) => {
+    const isApply = verb === "PATCH" && path.includes("/statefulsets/") && !query.has("dryRun");
+    if (isApply) hurried.applies.add(mayHurry);
+    return null;
+  };
+  world.apply({ config: { tickTime: 1000 } });
+  await world.until(() => world.members().starts === 6);
+  await whenReady("zk");
+  expect(hurried).toEqual({ applies: new Set([true]), deletions: [false, false, false] });
+  expect(world.members().quorumLosses).toBe(0);
+});
+
+test("a restarted operator lists volumes once for all ensembles", async () => {
+  const { world, whenReady, callsIn } = await open();
+  const names = namesOf("zk", 3);
+  for (const name of names) world.apply({ ...PLAIN, replicas: 1 }, name);
+  world.startOperator();
+  await whenReady(...names);
+  await world.upgradeOperator(world.image);
+  const lists = (await callsIn(20)).filter((call) => call.endsWith("/persistentvolumes"));
+  expect(lists).toHaveLength(1);
+});
+
+test("idle tenants share one read every 3 s, and a refused claim adds only its own", async () => {
+  const { late, callsIn, pass } = await openWithTeams(30);
+  const idle = await callsIn(60);
+  expect(idle.filter((call) => !/^GET .*\/secrets\//u.test(call))).toEqual([]);
+  expect(idle.length).toBeLessThanOrEqual(30);
+  late.claim({ passwordSecretName: "missing" });
+  await late.when("Refused");
+  await pass(10);
+  const others = (await callsIn(60)).filter((call) => !call.includes("/namespaces/late/"));
+  expect(others.length).toBeLessThanOrEqual(30);
+});
+
+test("among many tenants, every deleted Secret comes back; at once after an annotation", async () => {
+  const { world, teams, pass } = await openWithTeams(30);
+  const passwords = teams.map(({ password }) => password);
+  for (const { secret } of teams)
+    world.server.remove("secrets", "app-ensemble", secret?.metadata.namespace);
+  const last = teams.at(-1)!;
+  const metadata = { ...last.object!.metadata, annotations: { refresh: "1" } };
+  world.server.patch("ensembletenants", last.object!, { metadata });
+  await pass(5);
+  expect(last.password).toBe(passwords.at(-1));
+  await world.until(() => teams.every(({ secret }) => secret !== undefined));
+  expect(teams.map(({ password }) => password)).toEqual(passwords);
+});
+
+test("a team's own password does not wait for the turns of other tenants", async () => {
+  const { late, pass } = await openWithTeams(30);
+  late.putSecret("own", "chosen-by-the-team");
+  late.claim({ passwordSecretName: "own" });
+  await late.when("Ready");
+  await pass(10);
+  late.putSecret("own", "changed-by-the-team");
+  await pass(40);
+  expect([late.password, late.works()]).toEqual(["changed-by-the-team", true]);
+});
+
+test("a new claim lists only the claims in granted namespaces", async () => {
+  const { world, late } = await openWithTeams(1);
+  const from = world.server.requests.length;
+  late.claim();
+  await late.when("Ready");
+  const lists = world.server.requests.slice(from).filter(({ verb }) => verb === "LIST");
+  expect(new Set(lists.map(({ path }) => path.split("/").slice(-2).join("/")))).toEqual(
+    new Set(["team-0/ensembletenants", "late/ensembletenants"]),
+  );
+});
