@@ -192,6 +192,8 @@ export function askPage(
 /** Whole numbers that JavaScript would round, such as session ids, become bigints. */
 function parseWithBigints(text: string): unknown {
   try {
+    // A reviver makes parsing several times slower, and shorter numbers are safe.
+    if (!/\d{16}/u.test(text)) return JSON.parse(text);
     return JSON.parse(text, (_key, value: unknown, context?: { source?: string }) => {
       const isRounded = typeof value === "number" && !Number.isSafeInteger(value);
       const source = context?.source ?? "";

@@ -5,8 +5,8 @@
  */
 import type { Timers } from "../system/index.ts";
 
-/** At most 100 polls start in a second. */
-const GAP_MS = 10;
+/** At most 50 polls start in a second. */
+const GAP_MS = 20;
 
 interface Poll {
   readonly dueMs: number;

@@ -196,7 +196,7 @@ async function poll(
 async function drain({ runs, timers }: ReturnType<typeof prepare>, count: number) {
   while (runs.length < count) {
     runs.at(-1)?.end();
-    await timers.advance(10);
+    await timers.advance(20);
   }
 }
 
@@ -239,7 +239,7 @@ test("polls start at a limited rate, which a change does not wait for", async ()
   await poll(rig, { a: 100, b: 100, c: 100 });
   await rig.timers.advance(100);
   rig.queue.add("change");
-  await rig.timers.advance(10);
+  await rig.timers.advance(20);
   expect(rig.started()).toEqual(["a", "change", "b"]);
   for (const run of rig.runs) run.end();
   await rig.queue.stop();

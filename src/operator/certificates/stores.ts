@@ -88,8 +88,14 @@ export function trustPath({ chain, trusted }: Stores): X509Certificate[] | null 
   return null;
 }
 
+/** The last verified issuer of each certificate, because every reconcile asks again. */
+const ISSUERS = new WeakMap<X509Certificate, X509Certificate>();
+
 export function hasIssued(issuer: X509Certificate, certificate: X509Certificate): boolean {
-  return issuer.ca && certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+  if (ISSUERS.get(certificate) === issuer) return true;
+  const isSo = issuer.ca && certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+  if (isSo) ISSUERS.set(certificate, issuer);
+  return isSo;
 }
 
 /**

@@ -9,7 +9,7 @@ import type { Component, Recorded, Sizes } from "./ensemble-recorded.ts";
 import type { EnsembleWanted } from "./ensemble-wanted.ts";
 
 /** Transactions that a healthy member may be behind, because reports are from different moments. */
-const LAG_MAX = 1000;
+export const LAG_MAX = 1000;
 /** The first server id of observers. */
 const OBSERVER_SID_MIN = 101;
 

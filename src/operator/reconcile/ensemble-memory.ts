@@ -12,6 +12,7 @@ import type { DeferredChild } from "./children/child-error.ts";
 import { GrowthRefusals } from "./children/growth-refusals.ts";
 import { KeptLabels, KeptVolumes } from "./children/kept-volumes.ts";
 import { FailedActions } from "./failed-actions.ts";
+import type { IdleCheck } from "./idle-check.ts";
 import type { ImportLogin } from "./observe/import-secret.ts";
 import { FileCheckCache } from "./observe/file-check-cache.ts";
 import { SpecGate } from "./spec-gate.ts";
@@ -42,6 +43,10 @@ export interface EnsembleMemory {
   quorumMissedSinceMs: number | null;
   /** Since when the operator has been waiting for something; null if it is not waiting. */
   waitingSinceMs: number | null;
+  /** Whether it waits for something that a Secret for TLS may explain. */
+  suspectsSecrets: boolean;
+  /** Null unless the last reconcile found nothing to do or to expect. */
+  idle: IdleCheck | null;
   /** Claims that the API server did not allow to grow. */
   readonly refusals: GrowthRefusals;
   /** The last applied unwatched objects, by kind; null for a kind that is not wanted. */
@@ -67,6 +72,10 @@ export class EnsembleMemories {
     this.#keptLabels = new KeptLabels(timers);
   }
 
+  get size(): number {
+    return this.#byKey.size;
+  }
+
   /** Returns the memory of a key's object, and nothing about a former object of the same name. */
   of(key: string, uid: string): EnsembleMemory {
     const known = this.#byKey.get(key);
@@ -88,6 +97,8 @@ export class EnsembleMemories {
       releases: new ReleaseCache(),
       quorumMissedSinceMs: null,
       waitingSinceMs: null,
+      suspectsSecrets: false,
+      idle: null,
       refusals: new GrowthRefusals(),
       unwatched: new Map(),
       labelledWith: null,

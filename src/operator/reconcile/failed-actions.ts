@@ -18,6 +18,10 @@ export class FailedActions {
     return [...this.#byKey.values()].find(({ error }) => error !== null)?.error ?? null;
   }
 
+  get size(): number {
+    return this.#byKey.size;
+  }
+
   isBlocked(action: EnsembleAction, nowMs: number): boolean {
     return nowMs < (this.#byKey.get(keyOf(action))?.untilMs ?? -Infinity);
   }

@@ -5,13 +5,14 @@
  * the current state.
  */
 import type { Logger } from "../../base/index.ts";
-import { KubeError, keyOf, nameOf, type EventNote } from "../../kube/index.ts";
+import { KubeError, keyOf, nameOf, podIpOf, type EventNote } from "../../kube/index.ts";
 import type { EventRecorder, KubeObject, WorkResult, WorkRun } from "../../kube/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { accessDuring } from "../members/index.ts";
 import type { MemberAccess } from "../members/member-access.ts";
 import { isBeingDeleted, type ClusterReader, type FullName } from "../objects/cluster-reader.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
+import { msUntilTurn } from "../objects/idle-turns.ts";
 import { recordEvent } from "../objects/record-event.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import { releaseWithNamespace } from "../objects/terminating-namespace.ts";
@@ -19,12 +20,14 @@ import { OperatorError } from "../operator-error.ts";
 import { isRecording, needsSpec } from "../plan/action-traits.ts";
 import type { EnsembleAction, EnsembleStep } from "../plan/ensemble-action.ts";
 import { viewEnsemble } from "../plan/ensemble-view.ts";
+import { isUnderWay } from "../plan/fleet.ts";
 import { planEnsemble } from "../plan/index.ts";
 import { hasOldMembers } from "../plan/old-releases.ts";
 import { readRecord } from "../plan/record.ts";
 import { membersToReload } from "../plan/settings.ts";
 import { defaultImageOf } from "../plan/upgrade.ts";
 import { executeAction, type ExternalAction } from "./execute-action.ts";
+import { IdleCheck } from "./idle-check.ts";
 import { inviteMembers } from "./invite-members.ts";
 import { readAdminPassword } from "./children/admin-secret.ts";
 import { TRANSIENT, type ChildError } from "./children/child-error.ts";
@@ -63,7 +66,7 @@ const POLL_MS = 1_000;
 const SLOW_POLL_MS = 5_000;
 const FAST_POLL_WINDOW_MS = 120_000;
 
-/** Delay while everything is as wanted. Each check asks the members, but not the API server. */
+/** Delay while everything is as wanted. Between its turns, only the members are asked. */
 const IDLE_MS = 15_000;
 
 /** The dependencies and settings of a reconciler. */
@@ -124,6 +127,15 @@ export class Reconciler {
     const object = newestOf(cached, memory);
     const isReleased = isBeingDeleted(object) && !hasFinalizer(object);
     if (isReleased) return {};
+    const { idle } = memory;
+    if (idle !== null && !run.hurry.aborted && this.#options.timers.monotonicMs() < idle.untilMs) {
+      const isSame = await idle.holds(
+        accessDuring(run, this.#options.members, run.hurry),
+        run.signal,
+      );
+      return isSame ? { requeueAfterMs: IDLE_MS, isPoll: true } : { requeueAfterMs: 0 };
+    }
+    memory.idle = null;
     try {
       const other = await this.#options.others.find(object);
       if (other !== null) return this.#leaveTo(other, object, memory);
@@ -294,12 +306,12 @@ export class Reconciler {
 
   async #withSecrets(
     subject: Omit<Subject, "tlsSecrets">,
-    { tlsSecrets: known, waitingSinceMs }: EnsembleMemory,
+    { tlsSecrets: known, suspectsSecrets }: EnsembleMemory,
   ): Promise<Subject> {
     const { object, ensemble } = subject;
     if (isBeingDeleted(object)) return { ...subject, tlsSecrets: known.last };
     const owner = { ensemble, uid: object.metadata.uid };
-    const options = { ...this.#options, isWaiting: waitingSinceMs !== null };
+    const options = { ...this.#options, isWaiting: suspectsSecrets };
     return { ...subject, tlsSecrets: await known.read(owner, options) };
   }
 
@@ -348,9 +360,11 @@ export class Reconciler {
       this.#record(observation.object, describeAction(observation.ensemble, step));
       return { requeueAfterMs: AFTER_ACTION_MS };
     }
+    memory.suspectsSecrets = action.kind === "wait" && !awaitsOnlySilent(step, observation);
     switch (action.kind) {
       case "none":
         memory.waitingSinceMs = null;
+        memory.idle = this.#idleCheckOf(observation, memory);
         return { requeueAfterMs: isReloading(observation) ? SLOW_POLL_MS : IDLE_MS, isPoll: true };
       case "wait":
         // The login may be the reason to wait, and may have changed by the next attempt.
@@ -434,6 +448,21 @@ export class Reconciler {
     return this.#withSecrets({ ...before, object: now, ensemble, rejection, restore }, memory);
   }
 
+  /** Returns null if something is expected that neither watches nor reports would show. */
+  #idleCheckOf(observation: Observation, memory: EnsembleMemory): IdleCheck | null {
+    const { ensemble, observed, rejection } = observation;
+    const { defaultImage, timers } = this.#options;
+    const isRetrying = rejection !== null || memory.deferred.size + memory.failedActions.size > 0;
+    const isUpgrading =
+      defaultImageOf(ensemble, defaultImage) !== defaultImage ||
+      isUnderWay(ensemble.status?.upgrade);
+    const isMissing = observed.members.some(({ pod, report }) => pod !== null && report === null);
+    if (isRetrying || isUpgrading || isMissing || observed.fileProblems?.length) return null;
+    const nowMs = timers.monotonicMs();
+    const turnMs = msUntilTurn(keyOf(ensemble.metadata), this.#memories.size, nowMs);
+    return new IdleCheck(observation, nowMs + turnMs);
+  }
+
   #pollMs(memory: EnsembleMemory): number {
     const nowMs = this.#options.timers.monotonicMs();
     memory.waitingSinceMs ??= nowMs;
@@ -462,6 +491,16 @@ export class Reconciler {
 function toleratesHurry({ action }: EnsembleStep, { observed }: Observation): boolean {
   if (action.kind === "applyChildren") return observed.recorded.phase === "Running";
   return action.kind === "none" || action.kind === "wait";
+}
+
+/** Whether a step waits only for unreachable members whose pods have mounted their files. */
+function awaitsOnlySilent({ progress }: EnsembleStep, { observed, pods }: Observation): boolean {
+  const silent = observed.members.filter(({ report }) => report?.isSynced !== true);
+  const hasStarted = (pod: KubeObject | undefined): boolean => !!pod && podIpOf(pod) !== null;
+  const areOnlySilent = silent.every(({ sid, report }) => !report && hasStarted(pods.get(sid)));
+  return (
+    progress === "Waiting" && observed.committed !== null && silent.length > 0 && areOnlySilent
+  );
 }
 
 /** Whether members are about to apply new settings, which only their own answers can show. */

@@ -66,6 +66,11 @@ export class RecordKeeper {
     this.#stored = new RecentReads(options.timers);
   }
 
+  /** The number of ensembles that it knows. */
+  get size(): number {
+    return this.#known.size;
+  }
+
   forget(ensemble: ObjectName): void {
     this.#known.delete(keyOf(ensemble));
     this.expire(ensemble);

@@ -10,6 +10,7 @@ import { bundleName } from "../desired/tls.ts";
 import type { MemberAccess } from "../members/member-access.ts";
 import { isOurs } from "../objects/child-writer.ts";
 import { FreshReader, type ClusterReader } from "../objects/cluster-reader.ts";
+import { msUntilTurn } from "../objects/idle-turns.ts";
 import type { OtherOperators } from "../objects/other-operators.ts";
 import type { Report } from "../objects/phase-status.ts";
 import { REFUSED_MS, Reporter, type ReporterOptions } from "../objects/reporter.ts";
@@ -114,7 +115,7 @@ export class TenantController extends ControllerBase {
     // Somebody else may have changed their Secret.
     if (members.some((one) => hasOthers(one, tenants))) this.#records.expire(ensemble.metadata);
     let isChanging = await markPods(client, members, plan.secret, tenants);
-    const ca = await this.#readCa(plan.owner);
+    const ca = await this.#readCa(plan.owner, run.hurry.aborted);
     const retry = await this.#reportAll(plan.claims, async (claim) => {
       const reading = plan.readings.get(claim);
       if (reading === undefined) return notGranted(claim);
@@ -129,14 +130,31 @@ export class TenantController extends ControllerBase {
     });
     const isWaiting = [...plan.readings.keys()].some(({ status }) => status.phase !== "Ready");
     if (isChanging || retry.requeueAfterMs !== undefined) return { requeueAfterMs: SOON_MS };
-    return { requeueAfterMs: isWaiting ? REFUSED_MS : IDLE_MS, isPoll: true };
+    return { requeueAfterMs: isWaiting ? REFUSED_MS : this.#idleMsOf(plan), isPoll: true };
   }
 
-  async #readCa(owner: Owner): Promise<string | undefined> {
+  /** In a large fleet, an ensemble waits for its turn, unless a password may change by itself. */
+  #idleMsOf({ owner, readings, records }: StoredPlan): number {
+    const mayChange = [...readings.keys()].some(
+      ({ user, spec }) =>
+        spec.passwordSecretName !== undefined ||
+        records.logins[user]?.previousPassword !== undefined,
+    );
+    if (mayChange) return IDLE_MS;
+    const nowMs = this.#options.timers.monotonicMs();
+    return Math.max(
+      IDLE_MS,
+      msUntilTurn(keyOf(owner.ensemble.metadata), this.#records.size, nowMs),
+    );
+  }
+
+  /** The change that has caused a run may be ahead of the other controller's cache. */
+  async #readCa(owner: Owner, isFresh: boolean): Promise<string | undefined> {
     const { ensemble } = owner;
     if (ensemble.status?.tlsConnectString === undefined) return undefined;
     const name = { ...ensemble.metadata, name: bundleName(ensemble) };
-    const bundle = await this.#options.children().get(CONFIG_MAP, name);
+    const reader = isFresh ? new FreshReader(this.#options.client) : this.#options.children();
+    const bundle = await reader.get(CONFIG_MAP, name);
     if (bundle === undefined || !isOurs(bundle, owner)) return undefined;
     return (bundle["data"] as Labels | undefined)?.["ca.crt"];
   }

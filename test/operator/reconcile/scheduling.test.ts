@@ -179,3 +179,42 @@ test("a new claim lists only the claims in granted namespaces", async () => {
     new Set(["team-0/ensembletenants", "late/ensembletenants"]),
   );
 });
+
+test("between its turns, an idle ensemble of a large fleet only has its members asked", async () => {
+  const { world, pass, whenReady } = await open();
+  world.hasTenants = false;
+  // Each counts for the length of a round, and costs no more than its refusal.
+  for (const name of namesOf("refused", 400)) world.apply({ replicas: "none" }, name);
+  world.apply(PLAIN);
+  world.startOperator();
+  await whenReady("zk");
+  await pass(1);
+  // Only the requests of a reconcile lack the members' client port.
+  const polls = { checks: 0, reconciles: 0 };
+  world.beforeReports = ({ clientPort }) =>
+    Promise.resolve(void (polls[clientPort === undefined ? "reconciles" : "checks"] += 1));
+  await pass(235);
+  expect(polls.checks + polls.reconciles).toBe(15);
+  expect(polls.reconciles).toBeOneOf([1, 2]);
+  world.members().alerts = { 1: [{ alert: "EnsembleDiskFull", isFault: true }] };
+  await pass(17);
+  expect(world.condition("Healthy")).toMatch(/^False/u);
+  world.members().silent.add(1);
+  await pass(17);
+  expect(world.condition("Ready")).not.toBe("True/AsWanted");
+});
+
+test("a silent member causes no reads of Secrets, but a lost Secret returns for a new pod", async () => {
+  const { world, pass, whenReady, callsIn } = await open();
+  world.apply({});
+  world.startOperator();
+  await whenReady("zk");
+  world.members().silent.add(1);
+  await pass(20);
+  expect((await callsIn(20)).filter((call) => call.includes("/secrets/"))).toEqual([]);
+  world.cluster.nodeOf = () => null;
+  world.server.remove("secrets", "zk-member-tls");
+  world.server.remove("pods", "zk-0");
+  await pass(10);
+  expect(world.server.get("secrets", "zk-member-tls")).toBeDefined();
+});
