@@ -48,7 +48,10 @@ export const BENCHMARKS: ReadonlyMap<string, Benchmark> = new Map(
     join: { file: "join.ts", measures: "a leader that sends its tree to a follower" },
     lifecycle: { file: "lifecycle/main.ts", measures: "a large ensemble, from start to restore" },
     neighbours: { file: "neighbours/main.ts", measures: "a quiet team beside a noisy one" },
-    operator: { file: "operator.ts", measures: "the operator's memory and calls" },
+    operator: {
+      file: "operator.ts",
+      measures: "the operator with 500 Ensembles and 2,000 tenants",
+    },
     restart: { file: "restart.ts", measures: "a start with a large tree" },
     sites: { file: "sites.ts", measures: "the cost of distance between data centres" },
     sizes: { file: "sizes.ts", measures: "the memory of nodes, watches and sessions" },

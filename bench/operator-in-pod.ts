@@ -34,13 +34,15 @@ interface Deployment {
 
 interface Container {
   readonly command: readonly string[];
+  readonly resources: { readonly limits: { readonly memory: string } };
   readonly env: readonly { readonly name: string; readonly value?: string }[];
 }
 
-/** The Node flags and the environment of the operator's container. */
+/** The Node flags, the environment and the memory limit of the operator's container. */
 export interface OperatorCommand {
   readonly nodeFlags: readonly string[];
   readonly env: Readonly<Record<string, string>>;
+  readonly limitMiB: number;
 }
 
 /** Reads the operator's command from the manifest. */
@@ -48,11 +50,12 @@ export function readOperatorCommand(): OperatorCommand {
   const objects = loadAll(readFileSync(MANIFEST, "utf8")) as { readonly kind: string }[];
   const deployment = objects.find((one): one is Deployment => one.kind === "Deployment");
   if (deployment === undefined) throw new Error("Expected a Deployment in manifests/install.yaml");
-  const [{ command, env }] = deployment.spec.template.spec.containers;
+  const [{ command, env, resources }] = deployment.spec.template.spec.containers;
   const values = env.flatMap(({ name, value }) => (value === undefined ? [] : [[name, value]]));
   return {
     nodeFlags: command.filter((word) => word.startsWith("--")),
     env: Object.fromEntries(values) as Record<string, string>,
+    limitMiB: Number(resources.limits.memory.replace(/Mi$/u, "")),
   };
 }
 

@@ -1,12 +1,11 @@
 /**
- * Measures an idle operator: its memory, and its calls of the API server. The shipped command runs
- * as its own process against a fake API server with many Ensembles. Their members are simulated and
- * always healthy. A first operator forms the ensembles. Then a second operator takes over, finds
- * nothing to change, and is measured. Further operators run for the median of their memory. They
- * find the API server as in a pod, or by a kubeconfig as on a developer's machine, which takes more
- * memory.
+ * Measures the operator with a large fleet, and fails if it misses a target. The shipped command
+ * runs as its own process against a fake API server and simulated members. It forms the fleet, and is
+ * then measured: idle, with 100 new claims, with edits while one member of each Ensemble is silent,
+ * and after a restart. It finds the API server as in a pod, or by a kubeconfig as on a developer's
+ * machine, which takes more memory.
  *
- *     npm run bench -- operator [--ensembles 100] [--minutes 5] [--runs 3] [--access kubeconfig]
+ *     npm run bench -- operator [--ensembles 500] [--tenants 2000] [--minutes 2] [--access kubeconfig]
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -14,118 +13,148 @@ import { openSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { FakeApiServer, type SeenRequest } from "../test/kube/support/fake-api-server.ts";
-import { FakeCluster } from "../test/operator/reconcile/support/fake-cluster.ts";
-import { FakeMembers } from "../test/operator/reconcile/support/fake-members.ts";
+import type { SeenRequest } from "../test/kube/support/fake-api-server.ts";
 import { buildPackage } from "./built-package.ts";
-import { MemberAddresses, type Resident } from "./member-addresses.ts";
-import { formatShort, parseNumber } from "./numbers.ts";
+import { formatShort, median, parseCount, parseNumber } from "./numbers.ts";
+import { Fleet } from "./operator-fleet.ts";
 import { PodAccess, readOperatorCommand } from "./operator-in-pod.ts";
 import { readProcessUsage, type ProcessUsage } from "./process-usage.ts";
 import { openWorkspace } from "./workspace.ts";
 
-const STEP_MS = 500;
-const BOOKMARK_MS = 60_000;
-/** Milliseconds for the process to give back memory that only its start needed. */
-const SETTLE_MS = 60_000;
-const FORMING_MS_MAX = 900_000;
-const MEMBERS = 3;
+const NEW_CLAIMS = 100;
+const EDITS = 10;
+/** An operator that makes fewer calls in this time has nothing left to do. */
+const QUIET_CALLS = 25;
+const QUIET_MS = 5000;
+/** Time for an idle poll of each Ensemble, and for its timeout. */
+const DETECTION_MS = 20_000;
+const WAIT_MS_MAX = 900_000;
+
+const TARGETS = { callsPerSecond: 2, cores: 0.15, claimsSeconds: 30, editSeconds: 2 };
 
 const { values } = parseArgs({
   options: {
-    ensembles: { type: "string", default: "100" },
-    minutes: { type: "string", default: "5" },
-    runs: { type: "string", default: "3" },
+    ensembles: { type: "string", default: "500" },
+    tenants: { type: "string", default: "2000" },
+    minutes: { type: "string", default: "2" },
     access: { type: "string", default: "pod" },
   },
 });
-const ensembleCount = parseNumber("--ensembles", values.ensembles, 1, 5000);
+const ensembles = parseCount("--ensembles", values.ensembles, 1, 5000);
+const tenants = parseCount("--tenants", values.tenants, 0, 200 * ensembles - NEW_CLAIMS);
 const minutes = parseNumber("--minutes", values.minutes, 1, 600);
-const runs = parseNumber("--runs", values.runs, 1, 100);
 if (!["pod", "kubeconfig"].includes(values.access)) {
   throw new Error(`Expected --access pod or kubeconfig, found '${values.access}'`);
 }
 
 const { folder } = openWorkspace();
 const built = await buildPackage();
-const api = await FakeApiServer.start();
-api.honoursSelectors = true;
+const container = readOperatorCommand();
+const fleet = await Fleet.open(ensembles, tenants + NEW_CLAIMS);
+const { api } = fleet;
 const pod = values.access === "pod" ? await PodAccess.open(api.url, folder) : null;
-const ensembles = new Map<string, FakeMembers>();
-const addresses = new MemberAddresses(residentAt);
-const cluster = new FakeCluster(api, membersOf, () => new Date().toISOString());
-cluster.addressOf = (index) => addresses.open(index);
-const bookmarks = setInterval(() => {
-  const object = { metadata: { resourceVersion: api.version } };
-  api.write(`${JSON.stringify({ type: "BOOKMARK", object })}\n`);
-}, BOOKMARK_MS);
 
-for (let index = 0; index < ensembleCount; index += 1) {
-  api.create("ensembles", {
-    apiVersion: "ensemble.dev/v1",
-    kind: "Ensemble",
-    metadata: { name: `zk-of-team-${String(index).padStart(3, "0")}`, namespace: "default" },
-    spec: { replicas: MEMBERS },
-  });
-}
-
-const first = startOperator("first");
-const startedMs = performance.now();
-while (readyCount() < ensembleCount) {
-  if (performance.now() - startedMs > FORMING_MS_MAX) throw new Error("They do not form");
-  cluster.step();
-  for (const members of ensembles.values()) members.step();
-  await sleep(STEP_MS);
-}
-print("Ensembles of 3 members, formed in", seconds(performance.now() - startedMs));
-print("memory of the operator that formed them", rssOf(first));
-await stop(first);
-
-const operator = startOperator("second");
-await sleep(SETTLE_MS);
-const from = api.requests.length;
-const cpuSeconds = readProcessUsage(pidOf(operator)).cpuSeconds;
-await sleep(minutes * 60_000);
-const seen = api.requests.slice(from);
-const usages = [readProcessUsage(pidOf(operator))];
-const usedSeconds = readProcessUsage(pidOf(operator)).cpuSeconds - cpuSeconds;
-print("its share of one core", `${formatShort((usedSeconds / (minutes * 60)) * 100)} %`);
-reportCalls(seen);
+const operator = startOperator("first");
+fleet.claim(tenants);
+print(`${ensembles} Ensembles and ${tenants} tenants formed, s`, await untilReady(operator));
+await untilQuiet(operator);
+await measureIdle();
+await measureClaims();
+await measureEdits();
+check("peak memory through all of that, MiB", peakMiBOf(operator), container.limitMiB);
 await stop(operator);
-for (let run = 2; run <= runs; run += 1) usages.push(await measureAnother(run));
-const rss = usages.map(({ rssBytes }) => rssBytes).sort((one, other) => one - other);
-print("memory of one that finds them as wanted", rss.map(megabytes).join(", "));
-print("the median of that", megabytes(rss[(rss.length - 1) >> 1] ?? 0));
-const peaks = usages.map(({ rssPeakBytes }) => rssPeakBytes);
-print("the highest of any, since its start", megabytes(Math.max(...peaks)));
+await measureRestart();
 pod?.close();
-clearInterval(bookmarks);
-addresses.close();
-await api.close();
+await fleet.close();
 
-/**
- * Prints the calls by kind. Lease renewals and watches are counted apart, because their number does
- * not depend on the number of ensembles.
- */
-function reportCalls(requests: readonly SeenRequest[]): void {
-  const isOfLease = ({ path }: SeenRequest): boolean => path.includes("/leases/");
-  const watches = requests.filter(({ verb }) => verb === "WATCH");
-  const rest = requests.filter((request) => request.verb !== "WATCH" && !isOfLease(request));
-  const perTenMinutes = (rest.length / ensembleCount) * (10 / minutes);
-  print(`calls in ${minutes} min, for the lease`, String(requests.filter(isOfLease).length));
-  print("watches opened anew", String(watches.length));
-  print("other calls", String(rest.length));
-  print("other calls per Ensemble in 10 min", formatShort(perTenMinutes));
-  const kinds = Map.groupBy(rest, ({ verb, path }) => `${verb} ${path.split("/").at(-2) ?? ""}`);
-  for (const [kind, calls] of kinds) print(`  ${kind}`, String(calls.length));
+async function measureIdle(): Promise<void> {
+  const { calls, seconds, cores } = await costOf(() => sleep(minutes * 60_000));
+  check("idle: API calls per second", calls.length / seconds, TARGETS.callsPerSecond);
+  printKinds(calls);
+  check("idle: cores", cores, TARGETS.cores);
+  print("idle: memory, MiB", usageOf(operator).rssBytes / 2 ** 20);
 }
 
-async function measureAnother(run: number): Promise<ProcessUsage> {
-  const another = startOperator(`operator-${run}`);
-  await sleep(2 * SETTLE_MS);
-  const usage = readProcessUsage(pidOf(another));
-  await stop(another);
-  return usage;
+async function measureClaims(): Promise<void> {
+  fleet.claim(NEW_CLAIMS);
+  check(`${NEW_CLAIMS} new claims Ready, s`, await untilReady(operator), TARGETS.claimsSeconds);
+}
+
+/** The edited Ensembles have a silent member too. */
+async function measureEdits(): Promise<void> {
+  fleet.silenceFollowers();
+  await sleep(DETECTION_MS);
+  const delays: number[] = [];
+  const { calls, seconds, cores } = await costOf(async () => {
+    for (let edit = 0; edit < EDITS; edit += 1) {
+      const isNoticed = fleet.edit(fleet.names[Math.floor((edit * ensembles) / EDITS)] ?? "");
+      delays.push(await secondsUntil(operator, isNoticed, () => sleep(10)));
+      await sleep(1000);
+    }
+  });
+  print("a third silent: median delay of an edit, s", median(delays));
+  check("a third silent: longest delay, s", Math.max(...delays), TARGETS.editSeconds);
+  print("a third silent: API calls per second", calls.length / seconds);
+  printKinds(calls);
+  print("a third silent: cores", cores);
+}
+
+async function measureRestart(): Promise<void> {
+  fleet.endSilence();
+  const from = api.requests.length;
+  const second = startOperator("second");
+  print("restart: until it is idle, s", await untilQuiet(second));
+  print("restart: API calls", api.requests.length - from);
+  printKinds(api.requests.slice(from).filter(({ path }) => path.endsWith("/persistentvolumes")));
+  check("restart: peak memory, MiB", peakMiBOf(second), container.limitMiB);
+  await stop(second);
+}
+
+/** Waits until an operator has worked off its queues. */
+function untilQuiet(child: ChildProcess): Promise<number> {
+  let calls = Infinity;
+  return secondsUntil(
+    child,
+    () => calls < QUIET_CALLS,
+    async () => {
+      const from = api.requests.length;
+      await sleep(QUIET_MS);
+      calls = api.requests.length - from;
+    },
+  );
+}
+
+/** Returns what the first operator has used during `work`. */
+async function costOf(work: () => Promise<void>) {
+  const [from, startMs] = [api.requests.length, performance.now()];
+  const { cpuSeconds } = usageOf(operator);
+  await work();
+  const seconds = (performance.now() - startMs) / 1000;
+  const cores = (usageOf(operator).cpuSeconds - cpuSeconds) / seconds;
+  return { calls: api.requests.slice(from), seconds, cores };
+}
+
+function untilReady(child: ChildProcess): Promise<number> {
+  return secondsUntil(
+    child,
+    () => fleet.isReady,
+    () => fleet.step(),
+  );
+}
+
+async function secondsUntil(
+  child: ChildProcess,
+  isSo: () => boolean,
+  wait: () => Promise<void>,
+): Promise<number> {
+  const startMs = performance.now();
+  while (!isSo()) {
+    assertRunning(child);
+    if (performance.now() - startMs > WAIT_MS_MAX)
+      throw new Error("The operator makes no progress");
+    await wait();
+  }
+  return (performance.now() - startMs) / 1000;
 }
 
 function startOperator(name: string): ChildProcess {
@@ -138,8 +167,9 @@ function startOperator(name: string): ChildProcess {
 }
 
 function startInPod(access: PodAccess, args: readonly string[], log: number): ChildProcess {
-  const { nodeFlags, env } = readOperatorCommand();
-  const command = [process.execPath, ...nodeFlags, ...args];
+  const { nodeFlags, env, limitMiB } = container;
+  // Node.js gives the heap half of a container's memory.
+  const command = [process.execPath, `--max-old-space-size=${limitMiB / 2}`, ...nodeFlags, ...args];
   return access.spawn(command, { ...process.env, ...env, POD_NAMESPACE: "default" }, log);
 }
 
@@ -168,47 +198,34 @@ async function stop(child: ChildProcess): Promise<void> {
   await ended;
 }
 
-function membersOf(name: string): FakeMembers {
-  const members = ensembles.get(name) ?? new FakeMembers();
-  ensembles.set(name, members);
-  return members;
+function peakMiBOf(child: ChildProcess): number {
+  return usageOf(child).rssPeakBytes / 2 ** 20;
 }
 
-function residentAt(address: string): Resident | null {
-  for (const { metadata, status } of api.all("pods")) {
-    if ((status as { podIP?: string }).podIP !== address) continue;
-    const [, name = "", ordinal] = /^(.+)-([0-9]+)$/u.exec(metadata.name) ?? [];
-    return { members: membersOf(name), sid: Number(ordinal) + 1 };
-  }
-  return null;
+function usageOf(child: ChildProcess): ProcessUsage {
+  assertRunning(child);
+  return readProcessUsage(child.pid ?? 0);
 }
 
-function readyCount(): number {
-  return api.all("ensembles").filter(({ status }) => {
-    const { conditions = [] } = (status ?? {}) as {
-      conditions?: { type: string; reason: string }[];
-    };
-    return conditions.some(({ type, reason }) => type === "Ready" && reason === "AsWanted");
-  }).length;
+function assertRunning({ exitCode, signalCode }: ChildProcess): void {
+  const end = exitCode ?? signalCode;
+  if (end !== null) throw new Error(`The operator has exited with ${end}`);
 }
 
-function rssOf(child: ChildProcess): string {
-  return megabytes(readProcessUsage(pidOf(child)).rssBytes);
+function printKinds(calls: readonly SeenRequest[]): void {
+  const kinds = Map.groupBy(calls, ({ verb, path }) => {
+    const resource = path.replace(/^\/(api|apis\/[^/]+)\/[^/]+\/(namespaces\/[^/]+\/)?/u, "");
+    return `${verb} ${resource.split("/", 1).join()}`;
+  });
+  for (const [kind, { length }] of kinds) print(`  ${kind}`, length);
 }
 
-function pidOf({ pid, exitCode }: ChildProcess): number {
-  if (pid === undefined || exitCode !== null) throw new Error(`The operator ended: see ${folder}`);
-  return pid;
+function check(what: string, value: number, target: number): void {
+  const isMet = value < target;
+  if (!isMet) process.exitCode = 1;
+  print(what, value, `  ${isMet ? "under" : "MISSED"} ${target}`);
 }
 
-function megabytes(bytes: number): string {
-  return `${(bytes / 1e6).toFixed(0)} MB`;
-}
-
-function seconds(ms: number): string {
-  return `${(ms / 1000).toFixed(0)} s`;
-}
-
-function print(what: string, figure: string): void {
-  console.log(`${what.padEnd(48)}${figure.padStart(12)}`);
+function print(what: string, value: number, note = ""): void {
+  console.log(`${what.padEnd(48)}${formatShort(value).padStart(10)}${note}`);
 }

@@ -61,7 +61,7 @@ export class FakeCluster {
   /** Returns the message with which Kubernetes refuses a pod, or null if it does not. */
   refusalOf: (pod: string) => string | null = () => null;
   /** Returns the address of a pod by its number. */
-  addressOf = (index: number): string => `10.0.0.${index}`;
+  addressOf: (index: number, pod: string) => string = (index) => `10.0.0.${index}`;
   /** Returns the node of a new pod; null if no node takes it. @default pods run without a node */
   nodeOf: (pod: string) => string | null | undefined = () => undefined;
   /** Whether a member may start that must ask a restore pod for data, or for its verdict. */
@@ -92,7 +92,11 @@ export class FakeCluster {
   step(): void {
     this.#orphan();
     this.#collect();
-    for (const set of this.#server.all("statefulsets")) this.#follow(set);
+    const podsOf = Map.groupBy(this.#server.all("pods"), ({ metadata }) =>
+      metadata.name.replace(/-[0-9]+$/u, ""),
+    );
+    for (const set of this.#server.all("statefulsets"))
+      this.#follow(set, podsOf.get(set.metadata.name) ?? []);
     this.#reap();
     for (const job of this.#server.all("jobs")) if (!isForBackups(job)) this.#probe(job);
     for (const pod of this.#server.all("pods")) if (!isForBackups(pod)) this.#run(pod);
@@ -134,7 +138,7 @@ export class FakeCluster {
     }
   }
 
-  #follow(set: Stored): void {
+  #follow(set: Stored, pods: readonly Stored[]): void {
     const spec = set["spec"] as {
       replicas: number;
       ordinals?: { start: number };
@@ -180,7 +184,7 @@ export class FakeCluster {
       });
     }
     const pattern = new RegExp(`^${set.metadata.name}-([0-9]+)$`);
-    for (const { metadata } of this.#server.all("pods")) {
+    for (const { metadata } of pods) {
       const ordinal = pattern.exec(metadata.name)?.[1];
       if (ordinal !== undefined && Number(ordinal) >= start + spec.replicas) {
         this.#server.remove("pods", metadata.name);
@@ -318,7 +322,10 @@ export class FakeCluster {
       const needsData = settings.survivor === sid && !members.hasData(sid, settings.ensembleUid);
       if (status.phase === "Pending") {
         this.#addresses += 1;
-        const running = { phase: "Running", podIP: this.addressOf(this.#addresses) };
+        const running = {
+          phase: "Running",
+          podIP: this.addressOf(this.#addresses, pod.metadata.name),
+        };
         this.#server.patch("pods", pod, {
           spec: { ...(pod["spec"] as Json), nodeName },
           status: running,
