@@ -26,8 +26,8 @@ const EDITS = 10;
 /** An operator that makes fewer calls in this time has nothing left to do. */
 const QUIET_CALLS = 25;
 const QUIET_MS = 5000;
-/** Time for an idle poll of each Ensemble, and for its timeout. */
-const DETECTION_MS = 20_000;
+/** Time for two idle polls of each Ensemble, and for a timeout. */
+const DETECTION_MS = 35_000;
 const WAIT_MS_MAX = 900_000;
 
 const TARGETS = { callsPerSecond: 2, cores: 0.15, claimsSeconds: 30, editSeconds: 2 };

@@ -5,8 +5,8 @@
  */
 import type { Timers } from "../system/index.ts";
 
-/** At most 50 polls start in a second. */
-const GAP_MS = 20;
+/** At most 40 polls start in a second. */
+const GAP_MS = 25;
 
 interface Poll {
   readonly dueMs: number;
@@ -47,7 +47,7 @@ export class DuePolls {
     return this.#polls.delete(key);
   }
 
-  /** Removes the next poll, and returns it with the time when it became due; null if none may start. */
+  /** Removes the next poll, and returns it; null if none may start. */
   take(): readonly [key: string, dueMs: number] | null {
     if (this.#cancelGap !== null) return null;
     const nowMs = this.#timers.monotonicMs();

@@ -188,9 +188,9 @@ export class WorkQueue {
     this.#delayed.delete(key);
     const startedMs = this.#timers.monotonicMs();
     this.#observer?.started(startedMs - addedMs);
-    const [abort, hurry] = [new AbortController(), new AbortController()];
+    const hurry = new AbortController();
     if (!isPoll) hurry.abort();
-    const run: Run = { startedMs, isPoll, abort, hurry, waits: 0 };
+    const run: Run = { startedMs, isPoll, abort: new AbortController(), hurry, waits: 0 };
     this.#running.set(key, run);
     this.#working.add(run);
     run.ended = this.#run(key, run);

@@ -120,14 +120,9 @@ export class OperatorProcess {
       lease,
     });
     const wake = (ensemble: string): void => this.#controller.queue.add(ensemble);
-    this.#backups = new BackupController({ ...options, ...tools, events: this.#events, wake });
-    this.#tenants = new TenantController({
-      ...options,
-      ...tools,
-      events: this.#events,
-      wake,
-      children: () => this.#controller.reader,
-    });
+    const shared = { ...options, ...tools, events: this.#events, wake };
+    this.#backups = new BackupController(shared);
+    this.#tenants = new TenantController({ ...shared, children: () => this.#controller.reader });
     const caches = this.#controllers.map(({ cache }) => cache);
     this.#election =
       leaseNamespace === null

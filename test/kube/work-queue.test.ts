@@ -196,7 +196,7 @@ async function poll(
 async function drain({ runs, timers }: ReturnType<typeof prepare>, count: number) {
   while (runs.length < count) {
     runs.at(-1)?.end();
-    await timers.advance(20);
+    await timers.advance(25);
   }
 }
 
@@ -239,7 +239,7 @@ test("polls start at a limited rate, which a change does not wait for", async ()
   await poll(rig, { a: 100, b: 100, c: 100 });
   await rig.timers.advance(100);
   rig.queue.add("change");
-  await rig.timers.advance(20);
+  await rig.timers.advance(25);
   expect(rig.started()).toEqual(["a", "change", "b"]);
   for (const run of rig.runs) run.end();
   await rig.queue.stop();
@@ -267,11 +267,11 @@ test("a request that outlives its run takes no worker", async () => {
   const { queue, runs, timers } = prepare(1);
   queue.add("a");
   await timers.settle();
-  const answer = Promise.withResolvers<void>();
+  const answer = Promise.withResolvers<null>();
   const waited = runs[0]?.waitFor(answer.promise);
   runs[0]?.end();
   await timers.advance(25);
-  answer.resolve();
+  answer.resolve(null);
   await waited;
   expect(queue.running).toBe(0);
 });

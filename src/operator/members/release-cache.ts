@@ -1,4 +1,4 @@
-/** Remembers the releases of one ensemble's members. A process cannot restart in an unchanged pod. */
+/** Remembers the releases of one ensemble's members. A restart changes the member's pod. */
 import type { KubeObject } from "../../kube/index.ts";
 import type { EnsembleTarget } from "./member-access.ts";
 
@@ -12,7 +12,7 @@ export class ReleaseCache {
     this.#known.clear();
   }
 
-  /** Returns the releases by id. Asks only the members that have not answered in their present pod. */
+  /** Returns the releases by id. Asks only members that have not answered in their present pod. */
   async read(
     target: EnsembleTarget,
     pods: ReadonlyMap<number, KubeObject>,

@@ -1,8 +1,8 @@
-/** Spreads the reconciles of idle ensembles over time, so that their rate does not grow with the fleet. */
+/** Lets idle ensembles take turns, so that the rate of reconciles does not grow with the fleet. */
 import { hashText } from "../../base/index.ts";
 
-/** A controller reconciles two idle ensembles in a second. */
-const TURN_MS = 500;
+/** A controller reconciles one idle ensemble in a second. */
+const TURN_MS = 1000;
 
 /** Returns the time until the next turn of a key, which has one in each round of the fleet. */
 export function msUntilTurn(key: string, fleetSize: number, nowMs: number): number {

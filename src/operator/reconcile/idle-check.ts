@@ -1,8 +1,9 @@
 /**
- * Stands in for the polls of an idle ensemble between its turns. It only asks the members, and
- * decides nothing: any difference in their reports leads to a reconcile.
+ * Stands in for the polls of an idle ensemble between its turns. It only asks members, and decides
+ * nothing: any difference in their reports leads to a reconcile. It asks the leader, which reports
+ * who follows it, and one other member in turn.
  */
-import type { EnsembleTarget, MemberAccess } from "../members/member-access.ts";
+import type { EnsembleTarget, MemberAccess, MemberTarget } from "../members/member-access.ts";
 import { hashOf } from "../objects/applied-children.ts";
 import type { ObservedReport } from "../plan/ensemble-observed.ts";
 import { LAG_MAX } from "../plan/ensemble-view.ts";
@@ -12,34 +13,45 @@ export class IdleCheck {
   /** When the next reconcile is due, by the monotonic clock. */
   readonly untilMs: number;
   readonly #target: EnsembleTarget;
-  readonly #digest: string;
+  /** By server id. */
+  readonly #digests: ReadonlyMap<number, string>;
+  readonly #leaders: readonly MemberTarget[];
+  /** The other members, with the next one to ask first. */
+  readonly #others: MemberTarget[];
 
   /** @param observation - one that needed no action, and in which every pod has reported. */
-  constructor({ target, observed }: Observation, untilMs: number) {
+  constructor({ target, observed: { members } }: Observation, untilMs: number) {
     this.untilMs = untilMs;
     this.#target = { ...target, tls: undefined };
-    this.#digest = digestOf(observed.members.flatMap(({ report }) => report ?? []));
+    this.#digests = new Map(members.map(({ sid, report }) => [sid, digestOf(report)]));
+    const leads = ({ sid }: MemberTarget): boolean =>
+      members.some((one) => one.sid === sid && one.report?.role === "leader");
+    this.#leaders = target.members.filter(leads);
+    this.#others = target.members.filter((one) => !leads(one));
   }
 
-  /** Whether all members still report the same. */
-  async holds(members: MemberAccess, signal: AbortSignal): Promise<boolean> {
-    const reports = await members.readReports(this.#target, signal);
-    const byId = [...reports].sort(([left], [right]) => left - right);
-    return digestOf(byId.map(([, report]) => report)) === this.#digest;
+  /** Whether the members that it asks still report the same. */
+  async holds(access: MemberAccess, signal: AbortSignal): Promise<boolean> {
+    const next = this.#others.splice(0, this.#leaders.length === 0 ? Infinity : 1);
+    this.#others.push(...next);
+    const target = { ...this.#target, members: [...this.#leaders, ...next] };
+    const reports = await access.readReports(target, signal);
+    return [...target.members, ...(target.imported?.servers ?? [])].every(
+      ({ sid }) => digestOf(reports.get(sid) ?? null) === this.#digests.get(sid),
+    );
   }
 }
 
 /** Leaves out what changes with the traffic of clients. */
-function digestOf(reports: readonly ObservedReport[]): string {
-  return hashOf(
-    reports.map((report) => ({
-      ...report,
-      zxid: undefined,
-      load: undefined,
-      configVersion: String(report.configVersion),
-      lag: report.lag !== null && report.lag <= LAG_MAX,
-      dataRoom: report.dataRoom?.state,
-      tenants: report.tenants?.map(({ name, revision, state }) => [name, revision, state]),
-    })),
-  );
+function digestOf(report: ObservedReport | null): string {
+  if (report === null) return "";
+  return hashOf({
+    ...report,
+    zxid: undefined,
+    load: undefined,
+    configVersion: String(report.configVersion),
+    lag: report.lag !== null && report.lag <= LAG_MAX,
+    dataRoom: report.dataRoom?.state,
+    tenants: report.tenants?.map(({ name, revision, state }) => [name, revision, state]),
+  });
 }

@@ -66,7 +66,7 @@ const POLL_MS = 1_000;
 const SLOW_POLL_MS = 5_000;
 const FAST_POLL_WINDOW_MS = 120_000;
 
-/** Delay while everything is as wanted. Between its turns, only the members are asked. */
+/** Delay while everything is as wanted. Between its turns, only members are asked. */
 const IDLE_MS = 15_000;
 
 /** The dependencies and settings of a reconciler. */

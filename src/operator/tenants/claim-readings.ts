@@ -23,7 +23,8 @@ export class ClaimReadings {
   /** @param isFresh - whether to rely on nothing that is remembered. */
   async read(claim: Claim, isFresh: boolean): Promise<ClaimReading> {
     const { uid, generation } = claim.object.metadata;
-    const [key, version] = [keyOf(claim), hashOf([uid, generation, annotationsOf(claim.object)])];
+    const key = keyOf(claim);
+    const version = hashOf([uid, generation, annotationsOf(claim.object)]);
     const known = this.#settled.recall(key, version) ?? this.#awaited.recall(key, version);
     if (known !== undefined && !isFresh) return known;
     this.#forget(claim);

@@ -74,7 +74,7 @@ test("more silent ensembles than workers hold up no other ensemble or claim", as
 test("more silent archivers than workers hold up no other schedule", async () => {
   const { world, backups, create, want, whenPhase } = await openBackupWorld();
   const { ask } = backups;
-  const release = Promise.withResolvers<void>();
+  const release = Promise.withResolvers<null>();
   const waiting = new Set<string>();
   backups.ask = async (pod, ...request) => {
     if (pod?.metadata.name.startsWith("silent") === true) {
@@ -95,7 +95,7 @@ test("more silent archivers than workers hold up no other schedule", async () =>
     await whenPhase("backupschedule", "zk", "Archiving");
     expect(waiting.size).toBe(5);
   } finally {
-    release.resolve();
+    release.resolve(null);
   }
 });
 
@@ -184,7 +184,7 @@ test("between its turns, an idle ensemble of a large fleet only has its members 
   const { world, pass, whenReady } = await open();
   world.hasTenants = false;
   // Each counts for the length of a round, and costs no more than its refusal.
-  for (const name of namesOf("refused", 400)) world.apply({ replicas: "none" }, name);
+  for (const name of namesOf("refused", 200)) world.apply({ replicas: "none" }, name);
   world.apply(PLAIN);
   world.startOperator();
   await whenReady("zk");
@@ -196,10 +196,12 @@ test("between its turns, an idle ensemble of a large fleet only has its members 
   await pass(235);
   expect(polls.checks + polls.reconciles).toBe(15);
   expect(polls.reconciles).toBeOneOf([1, 2]);
-  world.members().alerts = { 1: [{ alert: "EnsembleDiskFull", isFault: true }] };
-  await pass(17);
+  const members = world.members();
+  const follower = members.leader === 1 ? 2 : 1;
+  members.alerts = { [follower]: [{ alert: "EnsembleDiskFull", isFault: true }] };
+  await pass(32);
   expect(world.condition("Healthy")).toMatch(/^False/u);
-  world.members().silent.add(1);
+  members.silent.add(members.leader!);
   await pass(17);
   expect(world.condition("Ready")).not.toBe("True/AsWanted");
 });
