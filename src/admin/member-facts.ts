@@ -127,7 +127,13 @@ const always = {
   server_id: whole,
   session_keys: v.optional(sessionKeys),
   quorum_sasl_step: whole,
-  settings: v.nullable(v.object({ digest: word, awaiting_restart: v.array(v.unknown()) })),
+  settings: v.nullable(
+    v.object({
+      digest: word,
+      awaiting_restart: v.array(v.unknown()),
+      operator_digests: v.optional(v.pipe(v.array(word), v.maxLength(2))),
+    }),
+  ),
 };
 
 const stagedRestore = v.object({ ensemble_id: word, is_whole: flag, problem: v.nullish(text) });

@@ -32,7 +32,11 @@ export type { MetricsConfig, MntrFormat } from "./metrics-config.ts";
 export { parseServerConfig } from "./parse-server-config.ts";
 export type { AdminConfig, RequestLimitSettings, ServerConfig } from "./parse-server-config.ts";
 export { readReportedProperties, readReportedSettings } from "./reported-settings.ts";
-export { OPERATOR_DIGEST_ALGORITHM, type AuthSettings } from "./security/auth-settings.ts";
+export {
+  OPERATOR_DIGEST_ALGORITHM,
+  OPERATOR_DIGEST_KEYS,
+  type AuthSettings,
+} from "./security/auth-settings.ts";
 export { parseDiskEncryption, type DiskEncryption } from "./security/disk-encryption.ts";
 export { parseGuestSettings, type GuestSettings } from "./security/guest-settings.ts";
 export type { IdentityLimits, LimitRule, Limits } from "./security/identity-limits.ts";

@@ -8,7 +8,11 @@ export interface Container {
   readonly restartPolicy?: string;
   readonly command?: readonly string[];
   readonly args?: readonly string[];
-  readonly env?: readonly { readonly name: string; readonly value?: string | undefined }[];
+  readonly env?: readonly {
+    readonly name: string;
+    readonly value?: string | undefined;
+    readonly valueFrom?: { readonly secretKeyRef?: { readonly name?: string } } | undefined;
+  }[];
   readonly resources?: Partial<Record<"requests" | "limits", { readonly memory?: string }>>;
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
   readonly securityContext?: {

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { extendStreak, messageOf, type Logger, type Streak } from "../base/index.ts";
 import { JAAS_KEY, TENANTS_KEY, quorumConfigOf, withTenantRules } from "../config/index.ts";
-import { describeRevocation, findRevocations } from "../config/index.ts";
+import { OPERATOR_DIGEST_KEYS, describeRevocation, findRevocations } from "../config/index.ts";
 import type { LiveSettings, Revocation, ServerConfig } from "../config/index.ts";
 import { findConfigKey, liveFieldOf } from "../config/keys/index.ts";
 import { formatQuorumConfig } from "../wire/index.ts";
@@ -132,12 +132,15 @@ export class ActiveSettings {
     const awaitingRestart = this.#changesMembers(next) ? ["server.*"] : [];
     for (const name of changed) {
       const field = liveFieldOf(name);
-      if (field === undefined) {
+      if (field !== undefined) this.#apply(field, next);
+      else if (!this.#applyOperatorDigests(name, next)) {
         awaitingRestart.push(name);
         continue;
       }
       applied.push(name);
-      this.#apply(name, field, next);
+      const text = next.settings.get(name);
+      if (text === undefined) this.#settings.delete(name);
+      else this.#settings.set(name, text);
     }
     if (applied.length > 0 || String(awaitingRestart) !== String(this.#awaitingRestart)) {
       for (const listener of this.#listeners) listener({ applied, awaitingRestart });
@@ -150,13 +153,19 @@ export class ActiveSettings {
     return { applied, awaitingRestart };
   }
 
-  #apply(name: string, field: keyof LiveSettings, next: ServerConfig): void {
+  #apply(field: keyof LiveSettings, next: ServerConfig): void {
     // All parts of the server share this object, and see the new value when they next read it.
     const value = field === "identityLimits" ? this.#limitsOf(next) : next.live[field];
     Object.assign(this.#config.live, { [field]: value });
-    const text = next.settings.get(name);
-    if (text === undefined) this.#settings.delete(name);
-    else this.#settings.set(name, text);
+  }
+
+  /** Returns whether `name` is applied. Only a start decides whether a server has an operator. */
+  #applyOperatorDigests(name: string, { auth }: ServerConfig): boolean {
+    const { operatorDigest, secondOperatorDigest } = auth;
+    const staysManaged = operatorDigest !== null && this.#config.auth.operatorDigest !== null;
+    if (!staysManaged || !OPERATOR_DIGEST_KEYS.some((key) => key === name)) return false;
+    Object.assign(this.#config.auth, { operatorDigest, secondOperatorDigest });
+    return true;
   }
 
   /** The tenants' limits are those in force, which may differ from those in the file. */

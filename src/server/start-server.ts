@@ -271,6 +271,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   });
   followCredentials(context);
   followAdvertised(facts, processor);
+  followOperatorDigests(facts, processor);
   addPortChecks(context.readiness, replica, election);
   // Avoids an unhandled rejection while the ports open. The caller gets a derived promise.
   done.catch(() => undefined);
@@ -350,6 +351,13 @@ function followAdvertised({ settings }: ServerFacts, processor: RequestProcessor
     if (!applied.some((key) => key.includes(ADVERTISED_KEY))) return;
     for (const client of processor.connections)
       if (client.view) processor.reads.viewChanged(client);
+  });
+}
+
+/** A login outlives its password unless the connection ends. That ends its feed too. */
+function followOperatorDigests({ settings }: ServerFacts, processor: RequestProcessor): void {
+  settings.onChange(() => {
+    for (const client of processor.connections) if (client.identity.isRevoked) client.destroy();
   });
 }
 

@@ -133,6 +133,19 @@ test(
   },
 );
 
+test("deleting the Secret of the previous release replaces the superuser's password", async () => {
+  const secret = `secret ${first.name}-admin -n ${NAMESPACE}`;
+  const passwordOf = () => kubectl(`get ${secret} -o jsonpath={.data.password}`);
+  const [uids, before] = [await memberUids(), await passwordOf()];
+  await kubectl(`delete ${secret}`);
+  await first.whenReason("PasswordRotated", "Overlap");
+  expect(await passwordOf()).not.toBe(before);
+  await first.want({ ...SMALL, replicas: 3, superuser: { overlapSeconds: 0 } });
+  await first.whenReason("PasswordRotated", "Rotated");
+  await first.whenReady();
+  expect(await memberUids()).toEqual(uids);
+});
+
 test("a wave soaks, and a rollback waits for no window", { timeout: PATIENCE_MS }, async () => {
   const [early, late, ...others] = fleet as [EnsembleOnCluster, EnsembleOnCluster];
   const patch = ({ name }: EnsembleOnCluster, spec: object) =>

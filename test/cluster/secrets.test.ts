@@ -163,6 +163,25 @@ test("only clients with a ticket are served, and the archiver gets their closed 
   });
 });
 
+test("the superuser's password rotates without a restart, and the archive has no gap", async () => {
+  const passwordOf = async () =>
+    atob(await kubectl(`get secret three-admin -n ${NAMESPACE} -o jsonpath={.data.password}`));
+  const createAs = async (password: string, path: string) => {
+    const auth = [{ scheme: "digest", auth: `operator:${password}` }];
+    const client = await connect(ensemble.connectString, { transport: clusterTransport, auth });
+    return client.create(path, "").finally(() => client.close());
+  };
+  const [uids, first] = [await podUids(), await passwordOf()];
+  await ensemble.want({ ...SECURED, superuser: { passwordGeneration: 2, overlapSeconds: 0 } });
+  await ensemble.whenReason("PasswordRotated", "Rotated");
+  await expect(createAs(first, "/refused")).rejects.toThrow("requires authentication");
+  await createAs(await passwordOf(), "/hers/rotated");
+  await backups.whenPhase("ensemblebackupschedule three", "Archiving");
+  await backups.whenArchived("three", "/hers/rotated");
+  expect(await backups.status("ensemblebackupschedule three")).toMatchObject({ gaps: 0 });
+  expect(await podUids()).toEqual(uids);
+});
+
 test("a new member says that the keytab lacks it, and joins once it is there", async () => {
   await ensemble.want({ ...SECURED, observers: 1 });
   const degraded = () => ensemble.whenReason("Degraded", "MemberFailing");

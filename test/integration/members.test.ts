@@ -3,7 +3,8 @@
  * hand-overs.
  */
 import { describe, expect, test } from "vitest";
-import { NetworkMemberAccess } from "../../src/operator/index.ts";
+import { NetworkMemberAccess, operatorDigest } from "../../src/operator/index.ts";
+import { accepts } from "../../src/operator/members/operator-digest.ts";
 import type { ServerRole } from "../../src/wire/index.ts";
 import { form, layOutPods, operatorPassword } from "../support/ensemble/pods.ts";
 import { eventually } from "../support/eventually.ts";
@@ -31,6 +32,32 @@ async function formThree(count = 3) {
 }
 
 describe("The members' reports", () => {
+  test("say which passwords work, in each step of a rotation", async () => {
+    const { pods, configMap, access, targetOf } = await formThree();
+    const both = [operatorPassword, "next"];
+    for (const passwords of [both, both.toReversed(), ["next"]]) {
+      const [main, second] = passwords.map(operatorDigest);
+      configMap.settings = {
+        "ensemble.operatorDigest": main,
+        "ensemble.secondOperatorDigest": second,
+      };
+      configMap.write([1, 2, 3], { 1: "participant", 2: "participant", 3: "participant" });
+      await eventually("all have loaded them", async () => {
+        const reports = [...(await access.readReports(targetOf(1, 2, 3), never)).values()];
+        const loaded = reports.filter((report) =>
+          both.every((one) => accepts(report, one) === passwords.includes(one)),
+        );
+        return loaded.filter(({ settings }) => settings?.awaitsRestart === false).length === 3;
+      });
+    }
+    const from = await pods.whenLed([1, 2, 3]);
+    const change = { from, to: (from % 3) + 1 };
+    const target = targetOf(1, 2, 3);
+    await expect(access.transferLeadership(target, change, never)).rejects.toMatchObject(refused);
+    await access.transferLeadership({ ...target, adminPassword: "next" }, change, never);
+    expect(await pods.whenLed([1, 2, 3])).toBe(change.to);
+  });
+
   test("contain each member's role, last zxid, lag and configuration", async () => {
     const { pods, configMap, access, targetOf } = await formThree();
     const leader = await pods.whenLed([1, 2, 3]);

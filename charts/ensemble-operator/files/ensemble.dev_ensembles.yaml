@@ -159,6 +159,24 @@ spec:
                   description: >-
                     When the members get a new default image of the operator. Edits of the spec
                     never wait.
+                superuser:
+                  type: object
+                  properties:
+                    passwordGeneration:
+                      type: integer
+                      minimum: 1
+                      maximum: 2147483647
+                      description: Raise it to rotate the password; 1 by default.
+                      format: int32
+                    overlapSeconds:
+                      type: integer
+                      minimum: 0
+                      maximum: 31536000
+                      description: >-
+                        How long the previous password works after a rotation; 300 by default. It
+                        always works until no archiver or backup needs it.
+                      format: int32
+                  description: The password in the Secret NAME-admin.
                 storage:
                   type: object
                   properties:
@@ -2446,7 +2464,8 @@ spec:
                         description: >-
                           Ready, Progressing, Stalled, Degraded, QuorumAvailable, ScaleAllowed,
                           ConfigurationInSync, FaultTolerant, MemorySufficient, Healthy, Upgraded,
-                          TlsInSync, AccessRestricted, TenantsReady, Isolated, Imported, Recovered.
+                          PasswordRotated, TlsInSync, AccessRestricted, TenantsReady, Isolated,
+                          Imported, Recovered.
                       status:
                         enum:
                           - 'True'

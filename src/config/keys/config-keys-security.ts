@@ -27,7 +27,14 @@ const AUTH_KEYS = [
   text(
     "ensemble.operatorDigest",
     null,
-    "`user:<base64 of the SHA-256 of user:password>` for the operator, with superuser access.",
+    "`user:<base64 of the SHA-256 of user:password>` for the operator, with superuser access. " +
+      "A reload applies another value.",
+  ),
+  text(
+    "ensemble.secondOperatorDigest",
+    null,
+    "Another such digest during a rotation. A reload applies it, and disconnects the clients of " +
+      "a digest that is removed.",
   ),
   flag("enforce.auth.enabled", "false", "Whether clients must authenticate before any request."),
   text(

@@ -37,6 +37,11 @@ const ownSchemes: ReadonlyMap<string, string> = new Map([
  */
 export const OPERATOR_DIGEST_ALGORITHM = "sha256";
 
+export const OPERATOR_DIGEST_KEYS = [
+  "ensemble.operatorDigest",
+  "ensemble.secondOperatorDigest",
+] as const;
+
 /** The `node:crypto` names of hashes, by Java's names without hyphens. */
 const digestAlgorithms: ReadonlyMap<string, string> = new Map([
   ["MD5", "md5"],
@@ -98,7 +103,7 @@ export function readAuthSettings(
     /** Hash of the digest scheme, as `node:crypto` names it. */
     digestAlgorithm,
     superDigest: readDigest(values, "DigestAuthenticationProvider.superDigest", digestAlgorithm),
-    operatorDigest: readDigest(values, "ensemble.operatorDigest", OPERATOR_DIGEST_ALGORITHM),
+    ...readOperatorDigests(values),
     ...readSaslSettings(values, readFile, { isWanted: isWanted && !tenancy, warnings, ownHost }),
     saslSuperUsers,
     allowSaslFailedClients: values.boolean("allowSaslFailedClients"),
@@ -110,6 +115,16 @@ export function readAuthSettings(
     /** Null when there is no scheme `jwt`. */
     tokens,
   } as const;
+}
+
+/** A reload replaces both. */
+function readOperatorDigests(values: ConfigValues) {
+  const [key, secondKey] = OPERATOR_DIGEST_KEYS;
+  const operatorDigest = readDigest(values, key, OPERATOR_DIGEST_ALGORITHM);
+  const secondOperatorDigest = readDigest(values, secondKey, OPERATOR_DIGEST_ALGORITHM);
+  if (operatorDigest === null && secondOperatorDigest !== null)
+    throw values.error(secondKey, `no value without ${key}`);
+  return { operatorDigest, secondOperatorDigest };
 }
 
 function readTenancy(values: ConfigValues, readFile: ReadTextFile): Tenancy | undefined {

@@ -93,6 +93,29 @@ export const FEATURE_CONDITIONS = {
       Hibernated: { status: "False", meaning: HIBERNATED },
     },
   },
+  PasswordRotated: {
+    meaning:
+      "Members accept only the superuser's latest password. Present once a rotation was " +
+      "requested, or while its Secrets cannot be written.",
+    reasons: {
+      Rotated: { status: "True", meaning: "The previous password no longer works." },
+      ReloadPending: { status: "False", meaning: "Members have yet to load the change." },
+      AwaitsUpgrade: {
+        status: "False",
+        meaning: "Members of 0.6.0 cannot rotate it. The rotation continues after their upgrade.",
+      },
+      SecretImmutable: {
+        status: "False",
+        meaning: "`NAME-admin` is immutable, as up to 0.6.0. Delete it to continue.",
+      },
+      Overlap: { status: "False", meaning: "The Secret has the new password, and both work." },
+      AwaitsPods: {
+        status: "False",
+        meaning: "The overlap lasts longer, because an archiver or a backup has the previous one.",
+      },
+      SecretRefused: { status: "False", meaning: "A Secret cannot be read or written." },
+    },
+  },
   TlsInSync: {
     meaning: "The members' TLS settings and certificates match `spec.tls`.",
     reasons: {

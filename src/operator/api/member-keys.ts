@@ -25,6 +25,7 @@ const OPERATOR_KEYS: readonly string[] = [
   "ensemble.id",
   "ensemble.joiners",
   "ensemble.operatorDigest",
+  "ensemble.secondOperatorDigest",
   "ensemble.ssl.required",
   "peerType",
   "quorumListenOnAllIPs",

@@ -8,6 +8,7 @@ import * as v from "valibot";
 import { METRICS_SCHEMA, NETWORK_POLICY_SCHEMA, SERVICE_SCHEMA } from "./access-schema.ts";
 import { TENANCY_SCHEMA } from "./tenancy-schema.ts";
 import { TLS_SCHEMA } from "./tls-schema.ts";
+import { SUPERUSER_SCHEMA } from "./superuser-schema.ts";
 import { UPGRADES_SCHEMA } from "./upgrades-schema.ts";
 import { RECOVERY_TARGET_FIELDS, RECOVERY_TARGET_RULES } from "./backup-schemas.ts";
 import { PLACEMENT_SCHEMA } from "./placement-schema.ts";
@@ -128,6 +129,7 @@ export const SPEC_FIELDS = {
   }),
   image: IMAGE_SCHEMA,
   upgrades: UPGRADES_SCHEMA,
+  superuser: SUPERUSER_SCHEMA,
   storage: STORAGE_SCHEMA,
   resources: RESOURCES_SCHEMA,
   config: CONFIG,

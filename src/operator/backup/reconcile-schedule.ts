@@ -45,6 +45,7 @@ import {
 import { readOwner } from "./backup-object.ts";
 import { findPods, isUnschedulable, keepsFailing, lostNodeOf, problemOf } from "./backup-pods.ts";
 import { isRunning, ranOutOfMemory } from "./backup-pods.ts";
+import { loginIdOf } from "../objects/superuser-record.ts";
 import { checkSchedule } from "./check-times.ts";
 import { describeOrphanedArchive } from "./orphaned-archive.ts";
 import { couldPruneBackup, distrustPins, syncPins } from "./pinned-backups.ts";
@@ -171,7 +172,7 @@ function loginUidOf(deployment: KubeObject | undefined): string | undefined {
   return templateOf(deployment).metadata?.annotations?.[LOGIN_UID];
 }
 
-/** The Secret is immutable. While it is missing, a new pod could not start, so the uid stays. */
+/** While the Secret is missing, a new pod could not start, so the uid stays. */
 async function readLoginUid(
   ensemble: Ensemble,
   live: KubeObject | undefined,
@@ -179,7 +180,8 @@ async function readLoginUid(
 ): Promise<string | undefined> {
   if (!accessOf(ensemble).logsIn) return undefined;
   const name = { namespace: ensemble.metadata.namespace, name: adminSecretName(ensemble) };
-  return (await new FreshReader(client).get(SECRET, name))?.metadata.uid ?? loginUidOf(live);
+  const secret = await new FreshReader(client).get(SECRET, name);
+  return secret === undefined ? loginUidOf(live) : loginIdOf(secret);
 }
 
 /** The archiver continues a plaintext archive that exists, and warns only in its log. */

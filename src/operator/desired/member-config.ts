@@ -21,6 +21,7 @@ import {
   mergeSettings,
   renderSettings,
   withoutLiveSettings,
+  type Settings,
 } from "../member-settings.ts";
 import { MEMBER_PORTS, buildChild, type KubeObject, type Owner } from "./child.ts";
 import { NOT_EXTERNAL, externalSettings, type ExternalState } from "./external.ts";
@@ -43,6 +44,10 @@ export interface EnsembleIdentity {
   readonly ensembleUid: string;
   /** The hash by which servers recognise the operator: `ensemble.operatorDigest`. */
   readonly operatorDigest: string;
+  /** The next or the previous one, during a rotation. */
+  readonly secondDigest?: string | undefined;
+  /** It stands for both in `restartHash`, so no rotation restarts a pod. @default operatorDigest */
+  readonly firstDigest?: string;
 }
 
 export interface MemberSettings {
@@ -57,7 +62,7 @@ export interface MemberSettings {
 /** Renders the settings. Their order in the spec makes no difference. */
 export function renderMemberSettings(
   ensemble: Ensemble,
-  { ensembleUid, operatorDigest }: EnsembleIdentity,
+  { ensembleUid, operatorDigest, secondDigest, firstDigest = operatorDigest }: EnsembleIdentity,
   external: ExternalState = NOT_EXTERNAL,
 ): MemberSettings {
   const { config, storage } = ensemble.spec;
@@ -71,7 +76,7 @@ export function renderMemberSettings(
     ...(storage.logVolume === undefined ? {} : { dataLogDir: LOG_FOLDER }),
     "ensemble.bootstrap": "explicit",
     "ensemble.id": ensembleUid,
-    "ensemble.operatorDigest": operatorDigest,
+    "ensemble.operatorDigest": firstDigest,
     "metricsProvider.httpHost": everywhere,
     "metricsProvider.httpPort": String(MEMBER_PORTS.metrics),
     // A pod's own name may not resolve yet when its server starts.
@@ -83,10 +88,18 @@ export function renderMemberSettings(
     ...(ensemble.spec.tenancy && { [TENANTS_KEY]: TENANTS_FILE }),
     ...loginSettings(config, ensemble.status?.quorumSaslStep ?? 0, hosts),
   });
-  const lines = renderSettings(settings).sort();
-  const text = ["# Made by the operator from spec.config.", ...lines, ""].join("\n");
-  const restartHash = hashText(withoutLiveSettings(text));
+  const text = formatSettings({
+    ...settings,
+    "ensemble.operatorDigest": operatorDigest,
+    ...(secondDigest !== undefined && { "ensemble.secondOperatorDigest": secondDigest }),
+  });
+  const restartHash = hashText(withoutLiveSettings(formatSettings(settings)));
   return { text, digest: hashText(text), restartHash };
+}
+
+function formatSettings(settings: Settings): string {
+  const lines = renderSettings(settings).sort();
+  return ["# Made by the operator from spec.config.", ...lines, ""].join("\n");
 }
 
 /** The input for the ConfigMap. */

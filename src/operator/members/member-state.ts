@@ -43,7 +43,11 @@ export function toMemberState(answer: Answer): MemberState {
     volumeState: answer.volume_state,
     hasExternalPort: answer.external_port !== undefined,
     settings: settings
-      ? { digest: settings.digest, awaitsRestart: settings.awaiting_restart.length > 0 }
+      ? {
+          digest: settings.digest,
+          awaitsRestart: settings.awaiting_restart.length > 0,
+          operatorDigests: settings.operator_digests,
+        }
       : undefined,
     tls: toReportedTls(tls),
     staged: staged && {

@@ -54,6 +54,7 @@ export type ConditionFacts = {
       | "AccessRestricted"
       | "Healthy"
       | "Upgraded"
+      | "PasswordRotated"
     >
   ]: ConditionFact<T>;
 } & {

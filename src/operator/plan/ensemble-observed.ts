@@ -147,6 +147,8 @@ export interface ReportedSettings {
   readonly digest: string;
   /** Whether some of them take effect only at its next start. */
   readonly awaitsRestart: boolean;
+  /** The hashes of the operator's digests in force. Absent in 0.6.0, which cannot reload them. */
+  readonly operatorDigests?: readonly string[] | undefined;
 }
 
 /** The archived data on a member's volume, as it reports it. */

@@ -16,12 +16,12 @@ import type { IdleCheck } from "./idle-check.ts";
 import type { ImportLogin } from "./observe/import-secret.ts";
 import { FileCheckCache } from "./observe/file-check-cache.ts";
 import { SpecGate } from "./spec-gate.ts";
+import { Superuser } from "./superuser/superuser.ts";
 
 export interface EnsembleMemory {
   /** The uid of the object that this memory is about. */
   readonly uid: string;
-  /** The operator's password, once it was read. */
-  adminPassword: string | null;
+  readonly superuser: Superuser;
   /** The login for imported servers, once it was read. */
   importLogin: ImportLogin | null;
   readonly tlsSecrets: SecretCache;
@@ -82,7 +82,7 @@ export class EnsembleMemories {
     if (known?.uid === uid) return known;
     const memory: EnsembleMemory = {
       uid,
-      adminPassword: null,
+      superuser: new Superuser(),
       importLogin: null,
       tlsSecrets: new SecretCache(),
       files: new FileCheckCache(),

@@ -29,7 +29,6 @@ import { defaultImageOf } from "../plan/upgrade.ts";
 import { executeAction, type ExternalAction } from "./execute-action.ts";
 import { IdleCheck } from "./idle-check.ts";
 import { inviteMembers } from "./invite-members.ts";
-import { readAdminPassword } from "./children/admin-secret.ts";
 import { TRANSIENT, type ChildError } from "./children/child-error.ts";
 import { assertNamesFree, type Subject } from "./children/live-children.ts";
 import { syncOptional } from "./children/optional-children.ts";
@@ -141,6 +140,7 @@ export class Reconciler {
       if (other !== null) return this.#leaveTo(other, object, memory);
       memory.managedBy = null;
       memory.gate.expire(this.#options.timers.monotonicMs());
+      memory.superuser.noteEdits(object);
       if (memory.generation !== object.metadata["generation"]) memory.failedActions.prune(Infinity);
       memory.generation = object.metadata["generation"];
       return await this.#reconcileOnce(object, memory, run);
@@ -239,6 +239,8 @@ export class Reconciler {
       if (step.action.kind === "recordRecovery" && step.action.operation === "copy") {
         await labelCopies(ensemble, observation.observed.members, this.#options.client);
       }
+      if (await memory.superuser.advance(observation, this.#options))
+        return { requeueAfterMs: AFTER_ACTION_MS };
       await syncOptional(observation, memory, this.#options);
     }
     const { record, mayStart } = await this.#upgrades.judge(observation);
@@ -287,15 +289,15 @@ export class Reconciler {
     const mayCreate = !paused && !isDeleted && this.#options.mayAct();
     const { uid } = object.metadata;
     const { client } = this.#options;
-    memory.adminPassword ??= await readAdminPassword(client, { ensemble, uid }, { mayCreate });
+    const passwords = await memory.superuser.load({ ensemble, uid }, this.#options, { mayCreate });
     if (importing) memory.importLogin ??= await readImportLogin(client, ensemble);
-    const { adminPassword, importLogin } = memory;
+    const { importLogin } = memory;
     const { restoreOf, defaultImage, installation } = this.#options;
     const restore = (await restoreOf?.(newest, false)) ?? null;
     const subject = {
       ...chosen,
       object: newest,
-      adminPassword,
+      passwords,
       importLogin,
       restore,
       defaultImage,
@@ -458,6 +460,7 @@ export class Reconciler {
       isUnderWay(ensemble.status?.upgrade);
     const isMissing = observed.members.some(({ pod, report }) => pod !== null && report === null);
     if (isRetrying || isUpgrading || isMissing || observed.fileProblems?.length) return null;
+    if (memory.superuser.isBusy) return null;
     const nowMs = timers.monotonicMs();
     const turnMs = msUntilTurn(keyOf(ensemble.metadata), this.#memories.size, nowMs);
     return new IdleCheck(observation, nowMs + turnMs);

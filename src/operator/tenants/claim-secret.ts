@@ -15,7 +15,7 @@ import { putSecret } from "../objects/put-secret.ts";
 import { Refusal } from "../objects/reporter.ts";
 import { TENANT, type Claim } from "../objects/tenant-claims.ts";
 import { LOGIN, PASSWORD, type ClaimSecrets, type Login } from "./logins.ts";
-import { entryOf, parseJson, readOwnSecret } from "./secrets.ts";
+import { entryOf, parseJson, readOwnSecret } from "../objects/secrets.ts";
 
 /** Annotation with the rest of the login, so that it survives the loss of the members' Secret. */
 const ROTATION = "ensemble.dev/rotation";

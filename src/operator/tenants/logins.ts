@@ -1,28 +1,18 @@
-/**
- * The passwords of a tenant. A new one is stored with the previous one, then loaded by the members,
- * then published. The overlap starts only after that, so an interruption locks nobody out.
- */
+/** The passwords of a tenant, and when its claim asks for another. */
 import * as v from "valibot";
 import type { Claim } from "../objects/tenant-claims.ts";
+import { advanceLogin, findOverlapEndMs, loginSchema, type Login } from "../password-rotation.ts";
 import { randomSecret } from "../tenant-grants.ts";
 
 /** A JAAS file takes these characters as they are. */
 export const PASSWORD = v.pipe(v.string(), v.regex(/^[!#%-[\]-~]{12,128}$/u));
 
-export const LOGIN = v.object({
-  /** The claim's uid. A later claim of the same name does not inherit the passwords. */
-  uid: v.string(),
-  generation: v.number(),
-  password: PASSWORD,
-  previousPassword: v.optional(PASSWORD),
-  /** When `password` was found published; only during an overlap. */
-  overlapFromMs: v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(2 ** 45))),
-});
+export const LOGIN = loginSchema(PASSWORD);
 
 /** The uid of a login that belongs to no claim. */
 export const UNCLAIMED = "";
 
-export type Login = Readonly<v.InferOutput<typeof LOGIN>>;
+export type { Login };
 
 /** What the Secrets in a claim's namespace say. */
 export interface ClaimSecrets {
@@ -32,8 +22,8 @@ export interface ClaimSecrets {
 }
 
 /** Returns when the previous password expires; null if no overlap has started. */
-export function overlapEndMsOf({ overlapFromMs }: Login, { spec }: Claim): number | null {
-  return overlapFromMs === undefined ? null : overlapFromMs + spec.overlapSeconds * 1000;
+export function overlapEndMsOf(login: Login, { spec }: Claim): number | null {
+  return findOverlapEndMs(login, spec.overlapSeconds);
 }
 
 export function wantsRotation(login: Login, { spec }: Claim, chosen: string | undefined): boolean {
@@ -52,17 +42,9 @@ export function nextLogin(
   const wanted = { uid: claim.object.metadata.uid, generation: claim.spec.passwordGeneration };
   const password = claim.spec.passwordSecretName === undefined ? randomSecret() : chosen;
   if (known === undefined) return password === undefined ? undefined : { ...wanted, password };
-  if (known.previousPassword !== undefined) {
-    if (known.overlapFromMs === undefined)
-      return published?.password === known.password ? { ...known, overlapFromMs: nowMs } : known;
-    // Members take two passwords, so another rotation waits for the end of this one.
-    if (nowMs < (overlapEndMsOf(known, claim) ?? Infinity)) return known;
-  }
-  if (password !== undefined && wantsRotation(known, claim, chosen))
-    return { ...wanted, password, previousPassword: known.password };
-  // After a revert, the next increase must rotate again.
-  const generation = Math.min(known.generation, wanted.generation);
-  return { uid: known.uid, generation, password: known.password };
+  const isWanted = (login: Login): boolean => wantsRotation(login, claim, chosen);
+  const request = { ...wanted, password, overlapSeconds: claim.spec.overlapSeconds, isWanted };
+  return advanceLogin(known, request, published?.password, nowMs);
 }
 
 /** Whether the members' Secret has been restored from before a rotation. */

@@ -9,7 +9,7 @@ import { hashOf } from "../objects/applied-children.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
 import { tenantOf } from "../tenant-grants.ts";
 import { LOGIN, type Login } from "./logins.ts";
-import { entryOf, parseJson } from "./secrets.ts";
+import { entryOf, parseJson } from "../objects/secrets.ts";
 
 const RECORDS_ENTRY = "records.json";
 

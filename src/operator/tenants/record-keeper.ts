@@ -19,7 +19,7 @@ import { UNCLAIMED, nextLogin, type Login } from "./logins.ts";
 import { memberSecretOf, readRecords, textsOf, type Records } from "./member-secret.ts";
 import { RecentReads } from "./recent-reads.ts";
 import { noteRevoked, withoutRevoked } from "./revoked-passwords.ts";
-import { entryOf, readOwnSecret } from "./secrets.ts";
+import { entryOf, readOwnSecret } from "../objects/secrets.ts";
 
 /** An ensemble with the claims that name it. */
 export interface Claimed {

@@ -13,6 +13,7 @@ import { ErrorCode, OpCode, readAuthPacket, readSaslToken } from "../../wire/ind
 import type { AuthPacket, Id, JuteReader } from "../../wire/index.ts";
 import type { LoginRefusal } from "../audit/index.ts";
 import { addressId, digestIds, isIdentity, passwordProof, saslIds } from "./identities.ts";
+import { findOperatorDigest, operatorDigestsOf } from "./identities.ts";
 import type { KerberosLogins } from "./kerberos-logins.ts";
 import { SessionKeys } from "./session-keys.ts";
 import { TenantLogins, type TenantLogin } from "./tenant-logins.ts";
@@ -162,6 +163,8 @@ export class Identity {
   #ownIds: readonly Id[] = NO_IDS;
   /** The proofs of its passwords, any of which may be a tenant's, now or later. */
   #passwords: readonly Id[] = NO_IDS;
+  /** The operator's digests that it has proved. A reload may revoke them. */
+  #operatorDigests: Set<string> | undefined;
   #tenants: readonly TenantLogin[] = NO_TENANTS;
   #ids: readonly Id[] = [];
   #bytes = 0;
@@ -190,6 +193,13 @@ export class Identity {
   /** Whether this server's file of tenants would give it other tenants than the rules in force. */
   get isDisputed(): boolean {
     return this.#authenticator.tenants.isDisputed(this.#ownIds.concat(this.#passwords));
+  }
+
+  /** Whether it is a superuser by a password that a reload has removed. */
+  get isRevoked(): boolean {
+    if (this.#operatorDigests === undefined) return false;
+    const accepted = operatorDigestsOf(this.#authenticator.settings);
+    return !accepted.some((digest) => this.#operatorDigests?.has(digest));
   }
 
   /** Applies the present tenants. Returns those that the client has lost. */
@@ -253,6 +263,10 @@ export class Identity {
       return { err: ErrorCode.authFailed, isLast: true, refusal };
     }
     if (!this.#add(result)) return tooMany(packet.scheme);
+    if (packet.scheme === "digest") {
+      const digest = findOperatorDigest(packet.auth.toString("utf8"), this.#authenticator.settings);
+      if (digest !== undefined) (this.#operatorDigests ??= new Set()).add(digest);
+    }
     return { err: ErrorCode.ok, isLast: false };
   }
 

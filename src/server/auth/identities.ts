@@ -18,17 +18,32 @@ export function addressId(remoteAddress: string): Id {
   return { scheme: "ip", id: remoteAddress };
 }
 
+type OperatorDigests = Pick<AuthSettings, "operatorDigest"> &
+  Partial<Pick<AuthSettings, "secondOperatorDigest">>;
+
+/** Returns the digests that prove the operator now. */
+export function operatorDigestsOf(settings: OperatorDigests): string[] {
+  return [settings.operatorDigest ?? [], settings.secondOperatorDigest ?? []].flat();
+}
+
+/** Returns the operator's digest that `user:password` matches, if any. */
+export function findOperatorDigest(
+  credentials: string,
+  settings: OperatorDigests,
+): string | undefined {
+  return operatorDigestsOf(settings).find(
+    (operatorDigest) => digestOf(credentials, OPERATOR_DIGEST_ALGORITHM) === operatorDigest,
+  );
+}
+
 /** Returns the identities that `user:password` proves; a user without a password is valid too. */
 export function digestIds(
   credentials: string,
-  settings: Pick<AuthSettings, "digestAlgorithm" | "superDigest" | "operatorDigest">,
+  settings: Pick<AuthSettings, "digestAlgorithm" | "superDigest"> & OperatorDigests,
 ): Id[] {
-  const { digestAlgorithm, superDigest, operatorDigest } = settings;
+  const { digestAlgorithm, superDigest } = settings;
   const id = digestOf(credentials, digestAlgorithm);
-  const isSuper =
-    id === superDigest ||
-    (operatorDigest !== null &&
-      digestOf(credentials, OPERATOR_DIGEST_ALGORITHM) === operatorDigest);
+  const isSuper = id === superDigest || findOperatorDigest(credentials, settings) !== undefined;
   const own: Id = { scheme: "digest", id };
   return isSuper ? [{ scheme: "super", id: "" }, own] : [own];
 }

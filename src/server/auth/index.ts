@@ -2,7 +2,14 @@
 export { certificateUris } from "./certificate-uris.ts";
 export { ClientAuthenticator, Identity } from "./client-authenticator.ts";
 export type { AuthReply, Logins } from "./client-authenticator.ts";
-export { addressId, digestIds, isIdentity, passwordProof, saslIds } from "./identities.ts";
+export {
+  addressId,
+  digestIds,
+  isIdentity,
+  operatorDigestsOf,
+  passwordProof,
+  saslIds,
+} from "./identities.ts";
 export type { TenantLogins } from "./tenant-logins.ts";
 export { openKerberos } from "./open-kerberos.ts";
 export { openPeerMechanism } from "./open-peer-mechanism.ts";

@@ -3,10 +3,11 @@ import { buildAdminSecret, buildServiceAccount } from "../../../src/operator/ind
 import { ownerWith } from "./support/owner.ts";
 
 describe("buildAdminSecret()", () => {
-  test("holds the operator's name and password, and is immutable", () => {
+  test("holds the operator's name and password", () => {
     const { data, ...secret } = buildAdminSecret(ownerWith(), "pässword");
     expect(secret).toMatchObject({ kind: "Secret", metadata: { name: "demo-admin" } });
-    expect(secret).toMatchObject({ type: "kubernetes.io/basic-auth", immutable: true });
+    expect(secret).toMatchObject({ type: "kubernetes.io/basic-auth" });
+    expect(secret).not.toHaveProperty("immutable");
     const texts = Object.entries(data).map(([key, value]) => [key, atob(value)]);
     expect(Object.fromEntries(texts)).toMatchObject({ username: "operator" });
     expect(Buffer.from(data["password"]!, "base64").toString("utf8")).toBe("pässword");

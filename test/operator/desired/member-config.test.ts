@@ -29,6 +29,17 @@ function parse(spec: object = {}) {
 }
 
 describe("renderMemberSettings()", () => {
+  test("a rotation of the operator's password changes the text, and needs no restart", () => {
+    const digests = { operatorDigest: "operator:new", secondDigest: "operator:old" };
+    const { ensemble } = ownerWith();
+    const before = renderMemberSettings(ensemble, IDENTITY);
+    const after = renderMemberSettings(ensemble, { ...IDENTITY, ...digests, firstDigest: DIGEST });
+    expect(after.text).toContain("\nensemble.operatorDigest=operator:new\n");
+    expect(after.text).toContain("\nensemble.secondOperatorDigest=operator:old\n");
+    expect(after.text).not.toContain(DIGEST);
+    expect(after.restartHash).toBe(before.restartHash);
+  });
+
   test("returns settings of a quorum member that can be reached and reconfigured", () => {
     expect(parse()).toMatchObject({
       dataDir: "/var/lib/ensemble/data",

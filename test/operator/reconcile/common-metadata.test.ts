@@ -27,7 +27,7 @@ test("labels and annotations come and go on all objects, and no pod restarts", a
   };
   world.startOperator();
   await want("a");
-  expect(server.all("secrets")).toHaveLength(3);
+  expect(server.all("secrets")).toHaveLength(4);
   const pods = server.all("pods").map(({ metadata }) => metadata.uid);
   const claim = server.get("persistentvolumeclaims", "data-zk-0")!;
   const labels = { ...(claim.metadata["labels"] as Json), theirs: "stays" };

@@ -213,7 +213,9 @@ test("a silent member causes no reads of Secrets, but a lost Secret returns for 
   await whenReady("zk");
   world.members().silent.add(1);
   await pass(20);
-  expect((await callsIn(20)).filter((call) => call.includes("/secrets/"))).toEqual([]);
+  const reads = (await callsIn(20)).filter((call) => call.includes("/secrets/"));
+  // The superuser's Secret is read every 30 s in any case.
+  expect(reads).toBeOneOf([[], ["GET /api/v1/namespaces/default/secrets/zk-admin"]]);
   world.cluster.nodeOf = () => null;
   world.server.remove("secrets", "zk-member-tls");
   world.server.remove("pods", "zk-0");

@@ -17,6 +17,8 @@ interface State {
   readonly ensemble: readonly [string, boolean];
   /** The reason of the condition Upgraded. */
   readonly upgrade?: string;
+  /** The reason of the condition PasswordRotated. */
+  readonly rotation?: string;
   /** `kept` is the pod from before the state. */
   readonly archiver: "kept" | "running" | "none";
   /** The phases. Each object but the schedule is created in the state; null means no status. */
@@ -123,6 +125,29 @@ const STATES: Record<string, State> = {
     enter: ({ world }) => world.upgradeOperator("ensemble:2.0.0"),
     ...{ ensemble: ["AsWanted", true], upgrade: "Upgraded", ...SERVING, archiver: "running" },
   },
+  "in the overlap of the superuser's passwords": {
+    enter: ({ want }) => want({ superuser: { passwordGeneration: 2, overlapSeconds: 3600 } }),
+    ...{ ensemble: ["AsWanted", true], rotation: "Overlap", ...SERVING, archiver: "running" },
+  },
+  "with the superuser's Secret deleted": {
+    enter: ({ server, want }) => {
+      server.delete("secrets", "zk-admin");
+      want({ superuser: { overlapSeconds: 0 } });
+    },
+    ...{ ensemble: ["AsWanted", true], rotation: "Rotated", ...SERVING, archiver: "running" },
+  },
+  "with a member that does not load the superuser's password": {
+    enter: ({ world, want }) => {
+      world.members().inattentive.add(1);
+      want({ superuser: { passwordGeneration: 2 } });
+    },
+    ...{
+      ensemble: ["AsWanted", true],
+      rotation: "ReloadPending",
+      ...SERVING,
+      tenant: "ReloadPending",
+    },
+  },
   "without quorum": {
     enter: ({ world }) => world.members().stuck.add(1).add(2),
     ...{ ensemble: ["Waiting", false], ...STOPPED, archiver: "kept", schedule: "NotArchiving" },
@@ -202,6 +227,7 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
         world.condition("Ready").startsWith("True"),
       ],
       upgrade: world.condition("Upgraded").split("/")[1],
+      rotation: world.condition("PasswordRotated").split("/")[1],
       archiver: now === undefined ? "none" : now === before ? "kept" : "running",
       schedule: statusOf("backupschedule").phase,
       backup: statusOf("backup", "once").phase ?? null,

@@ -1,7 +1,9 @@
 /** Archiver feeds and change readers reveal nothing that their client could not read itself. */
 import { once } from "node:events";
+import { appendFileSync } from "node:fs";
 import { connect } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { operatorDigest } from "../../../src/operator/index.ts";
 import { FeedAccess } from "../../../src/server/feeds/feed-access.ts";
 import {
   CHANGES_OP,
@@ -27,17 +29,24 @@ const withHash = [
   { perms: Perms.all, id: { scheme: "digest", id: "ada:secret" } },
 ];
 
-/** Opens an anonymous feed, and returns a function for all that it has received. */
+/** Opens a feed, anonymous by default, and returns a function for all that it has received. */
 async function openFeed(
   port: number,
   zxid: bigint,
   types: PacketType[] = [PacketType.observerInfo, PacketType.ackEpoch],
+  logins: readonly string[] = [],
 ) {
   const socket = connect(port, "127.0.0.1").on("error", () => undefined);
   onTestFinished(() => void socket.destroy());
   const hello = { protocolVersion: 0, lastZxidSeen: 0n, timeoutMs: 20_000, sessionId: 0n };
   for (const frame of [
     bodyOf((out) => writeConnectRequest(out, { ...hello, password: null, readOnly: false })),
+    ...logins.map((login) =>
+      bodyOf((out) => {
+        for (const number of [-4, OpCode.auth, 0]) out.writeInt(number);
+        for (const text of ["digest", login]) out.writeBuffer(Buffer.from(text));
+      }),
+    ),
     ...[FEED_OP, OpCode.closeSession].map((type) =>
       bodyOf((out) => {
         out.writeInt(1);
@@ -55,7 +64,7 @@ async function openFeed(
       bodyOf((out) => writeQuorumPacket(out, { type, zxid, data: null, authInfo: null })),
     );
   }
-  return () => received;
+  return Object.assign(() => received, { socket });
 }
 
 async function expectNoSecret(received: () => string, last: string): Promise<void> {
@@ -80,6 +89,24 @@ test.for([
   await root.delete("/a");
   await root.create("/last", "");
   await expectNoSecret(await openFeed(port, zxid), "/last");
+});
+
+test("a feed ends when a reload removes its password, and others go on", async () => {
+  const [old, next] = [operatorDigest("old"), operatorDigest("new")];
+  const digests = `ensemble.operatorDigest=${next}\nensemble.secondOperatorDigest=${old}`;
+  const { root, port, file, server } = await startLocal(digests);
+  await root.create("/start", "");
+  const zxid = (await root.getData("/start")).stat.czxid;
+  await root.create("/first", "", { acl: unreadable });
+  const revoked = await openFeed(port, zxid, undefined, ["operator:old"]);
+  const kept = await openFeed(port, zxid, undefined, ["operator:new"]);
+  for (const feed of [revoked, kept]) await expectNoSecret(feed, "/first");
+  appendFileSync(file, `ensemble.secondOperatorDigest=${operatorDigest("third")}\n`);
+  server.reload();
+  await root.create("/a", "secret", { acl: unreadable });
+  await expect.poll(kept).toContain("secret");
+  await expect.poll(() => revoked.socket.closed).toBe(true);
+  expect(revoked()).not.toContain("secret");
 });
 
 test("a change reader needs READ on the whole path, then and now", async () => {

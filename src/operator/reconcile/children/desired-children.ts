@@ -28,7 +28,7 @@ import { BUDGET_VOTERS_MIN } from "../../desired/pod-disruption-budget.ts";
 import { RESTARTED_AT } from "../../desired/pod-template.ts";
 import { buildBundle } from "../../desired/tls.ts";
 import { tagOf } from "../../image-tags.ts";
-import { operatorDigest } from "../../members/operator-digest.ts";
+import { identityOf, type OperatorPasswords } from "../../members/operator-digest.ts";
 import { hashOf } from "../../objects/applied-children.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
 import type { Membership } from "../../plan/ensemble-observed.ts";
@@ -52,7 +52,7 @@ export interface LiveSets {
 /** The decisions that determine the children, apart from the spec. */
 export interface ChildDecisions {
   readonly ensembleUid: string;
-  readonly adminPassword: string;
+  readonly passwords: OperatorPasswords;
   readonly startupDigest: string | undefined;
   /** The image of members, unless the spec names one. */
   readonly defaultImage: string;
@@ -91,8 +91,8 @@ export interface ChildDecisions {
 /** Returns the children that every cluster supports, in the order in which they are applied. */
 export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest[] {
   const { ensemble } = owner;
-  const { ensembleUid, adminPassword, clientPort, recovery, sizes, startupDigest } = decisions;
-  const identity = { ensembleUid, operatorDigest: operatorDigest(adminPassword) };
+  const { ensembleUid, passwords, clientPort, recovery, sizes, startupDigest } = decisions;
+  const identity = identityOf(ensembleUid, passwords);
   const settings = renderMemberSettings(ensemble, identity, decisions.external);
   const pods = {
     image: imageOf(ensemble, decisions.defaultImage),
@@ -100,7 +100,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     configMapName: configMapName(ensemble),
     // The password is a salt: those who can read pods must not be able to guess a Secret.
     configHash:
-      settings.restartHash + (startupDigest ? hashOf([adminPassword, startupDigest]) : ""),
+      settings.restartHash + (startupDigest ? hashOf([passwords.first, startupDigest]) : ""),
     clientPort,
   };
   const { founders, clientCas } = decisions;

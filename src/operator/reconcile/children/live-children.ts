@@ -15,6 +15,7 @@ import { configMapName } from "../../desired/index.ts";
 import { dashboardName } from "../../desired/monitoring.ts";
 import type { Installation } from "../../desired/network-policy.ts";
 import { bundleName } from "../../desired/tls.ts";
+import type { OperatorPasswords } from "../../members/operator-digest.ts";
 import type { AppliedChildren } from "../../objects/applied-children.ts";
 import { canonicalJson } from "../../objects/canonical-json.ts";
 import { assertOurs, findByName, isOurs, isOwnedBy } from "../../objects/child-writer.ts";
@@ -52,8 +53,8 @@ export interface Subject {
   /** After a rejection, it has the last accepted spec. */
   readonly ensemble: Ensemble;
   readonly rejection: Rejection | null;
-  /** The operator's password; null only before anything was created. */
-  readonly adminPassword: string | null;
+  /** Null only before anything was created. */
+  readonly passwords: OperatorPasswords | null;
   /** The login for the servers of an imported ensemble; null if none is needed. */
   readonly importLogin: ImportLogin | null;
   /** Archived data that is ready for the members; `empty` if they may start without any. */
@@ -151,12 +152,12 @@ export function compareChildren(
   { live, committed }: ChildContext,
   decisions: { readonly sizes: Sizes; readonly isFounding: boolean },
 ): ComparedChildren {
-  const { ensemble, object, adminPassword, defaultImage } = subject;
+  const { ensemble, object, passwords, defaultImage } = subject;
   const trusted = subject.tlsSecrets?.mounted?.client.trusted;
   const recorded = readRecord(ensemble);
   const { ensembleUid, founders, firstSid, phase, imported, recovery, staging = null } = recorded;
   const owner = { ensemble, uid: object.metadata.uid };
-  if (ensembleUid === null || adminPassword === null) {
+  if (ensembleUid === null || passwords === null) {
     // The pod of a bootstrap restore must reach its store before there are any members.
     const policies: object[] = buildEgressPolicies(owner);
     return { wanted: policies as Manifest[], surplus: [] };
@@ -165,7 +166,7 @@ export function compareChildren(
   const connection = connectionOf(ensemble, committed, clientPort, subject);
   const wanted = buildChildren(owner, {
     ensembleUid,
-    adminPassword,
+    passwords,
     defaultImage,
     installation: subject.installation,
     startupDigest: subject.files?.startupDigest,

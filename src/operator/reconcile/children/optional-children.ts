@@ -8,7 +8,7 @@ import type { EventRecorder, KubeClient, Manifest } from "../../../kube/index.ts
 import type { Timers } from "../../../system/index.ts";
 import { buildPodAliases, isForPodAliases } from "../../desired/aliases.ts";
 import { addedMetadata } from "../../desired/child.ts";
-import { adminSecretName } from "../../desired/identity.ts";
+import { adminSecretName, adminStateName } from "../../desired/identity.ts";
 import { memberTenantsName } from "../../desired/tenancy.ts";
 import { memberTlsName, needsCertificates, ownCaName } from "../../desired/tls.ts";
 import { deleteChild, deleteUnwatched, isOurs, putChild } from "../../objects/child-writer.ts";
@@ -127,7 +127,7 @@ async function readOwnSecrets(
   const tls = needsCertificates(ensemble) ? [ownCaName, memberTlsName] : [];
   const tenants = ensemble.spec.tenancy ? [memberTenantsName] : [];
   const { namespace } = ensemble.metadata;
-  const reads = [adminSecretName, ...tls, ...tenants].map((nameFor) =>
+  const reads = [adminSecretName, adminStateName, ...tls, ...tenants].map((nameFor) =>
     new FreshReader(client)
       .get(SECRET, { namespace, name: nameFor(ensemble) })
       .catch(unlessForbidden),

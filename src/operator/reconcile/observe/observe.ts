@@ -13,7 +13,7 @@ import { volumesOf } from "../../desired/stateful-set.ts";
 import { needsOf, type MemberNeeds } from "../../member-file-problems.ts";
 import type { EnsembleTarget, MemberAccess } from "../../members/member-access.ts";
 import { leaderSidOf } from "../../members/member-reports.ts";
-import { operatorDigest } from "../../members/operator-digest.ts";
+import { choosePassword, identityOf } from "../../members/operator-digest.ts";
 import type { ReleaseCache } from "../../members/release-cache.ts";
 import type { AppliedChildren } from "../../objects/applied-children.ts";
 import { isBeingDeleted, type ClusterReader, type FullName } from "../../objects/cluster-reader.ts";
@@ -106,7 +106,7 @@ export async function observe(
   options: ObserveOptions,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const { ensemble, tlsSecrets } = subject;
+  const { ensemble, tlsSecrets, passwords } = subject;
   const { reader, applied, refusals, wallMs } = options;
   const name: FullName = ensemble.metadata;
   const recorded = readRecord(ensemble);
@@ -121,7 +121,11 @@ export async function observe(
   ]);
   const oldReleases = findOldReleases(subject, releases, pods, live.sets);
   const reports = new Map([...answers].filter(([sid]) => !oldReleases.has(sid)));
-  const asked = { ...withReachable(plain, reports), tls: tlsOf(subject, pods, reports) };
+  const asked = {
+    ...withReachable(plain, reports),
+    tls: tlsOf(subject, pods, reports),
+    ...(passwords && { adminPassword: choosePassword(passwords, [...reports.values()]) }),
+  };
   const committed = await findMembership(asked, reports, options, signal);
   const clientPort = clientPortOf(live.sets, committed, recorded.imported);
   const target: EnsembleTarget = { ...asked, clientPort };
@@ -204,7 +208,7 @@ async function readVolumeClasses(
 
 /** Returns the members that can be asked, and how to ask them. */
 function targetOf(subject: Subject, pods: ReadonlyMap<number, KubeObject>): EnsembleTarget {
-  const { ensemble, adminPassword } = subject;
+  const { ensemble, passwords } = subject;
   const { phase, imported: servers } = readRecord(ensemble);
   const isImporting = phase === "Importing";
   return {
@@ -213,7 +217,7 @@ function targetOf(subject: Subject, pods: ReadonlyMap<number, KubeObject>): Ense
       const podIp = podIpOf(pod);
       return podIp === null ? [] : [{ sid, podIp, clientPort: declaredPortOf(pod) }];
     }),
-    adminPassword: adminPassword ?? "",
+    adminPassword: passwords?.published ?? "",
     imported: isImporting ? { servers, credentials: credentialsOf(subject) } : null,
   };
 }
@@ -296,13 +300,12 @@ function credentialsOf({ importLogin }: Subject): string | null {
 
 /** Returns the digest of the settings that all members must have. */
 function settingsDigestOf(
-  { ensemble, adminPassword }: Subject,
+  { ensemble, passwords }: Subject,
   external: ExternalState,
 ): string | undefined {
   const { ensembleUid } = readRecord(ensemble);
-  if (ensembleUid === null || adminPassword === null) return undefined;
-  const identity = { ensembleUid, operatorDigest: operatorDigest(adminPassword) };
-  return renderMemberSettings(ensemble, identity, external).digest;
+  if (ensembleUid === null || passwords === null) return undefined;
+  return renderMemberSettings(ensemble, identityOf(ensembleUid, passwords), external).digest;
 }
 
 function setOf(set: KubeObject | undefined): ObservedSet | null {

@@ -110,6 +110,7 @@ export class StatusWriter {
       childErrors: [...memory.deferred.values()],
       podCauses,
       healthy,
+      rotation: memory.superuser.describe(observation),
       tenants: {
         namespaces,
         claims: claimsOn?.(ensemble.metadata) ?? null,

@@ -68,6 +68,7 @@ export interface StatusParts {
   /** The causes that keep pods from running. */
   readonly podCauses: readonly PodCause[];
   readonly healthy: ConditionFact<"Healthy"> | null;
+  readonly rotation: ConditionFact<"PasswordRotated"> | null;
   readonly tenants: KnownClaims;
   readonly context: ConditionContext;
 }
@@ -139,6 +140,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       ...(memory === null ? [] : [build("MemorySufficient", memory)]),
       ...(healthy === null ? [] : [build("Healthy", healthy)]),
       ...(upgrade ? [build("Upgraded", describeUpgrade(upgrade))] : []),
+      ...(parts.rotation === null ? [] : [build("PasswordRotated", parts.rotation)]),
       ...buildTenancyConditions(observation, parts.tenants, context),
       ...(facts.Imported === null ? [] : [build("Imported", facts.Imported)]),
       ...(facts.Recovered === null ? [] : [build("Recovered", facts.Recovered)]),

@@ -5,9 +5,10 @@
  * its own.
  */
 import { toSnakeCase, type TenantReport } from "../../../admin/index.ts";
-import { listInSteps, type Steps } from "../../../base/index.ts";
+import { hashText, listInSteps, type Steps } from "../../../base/index.ts";
 import { formatHex, participantsOf } from "../../../wire/index.ts";
 import { lagBehind } from "../../../zab/index.ts";
+import { operatorDigestsOf } from "../../auth/index.ts";
 import { showPaths, showPathsInSteps, showTenants } from "../../metrics/index.ts";
 import { reportTenants } from "../../tenants/index.ts";
 import { isManaged } from "../caller-of.ts";
@@ -70,12 +71,14 @@ function* memberState({ facts, rights }: CommandContext): Steps<AnswerFields<"me
 }
 
 /**
- * Returns the digest of the newest settings, and the keys that wait for a restart; null if no
- * program needs the digest.
+ * Returns the digest of the newest settings, the keys that wait for a restart, and the hashes of
+ * the operator's digests in force; null if no program needs them.
  */
-function settingsOf({ settings }: ServerFacts) {
+function settingsOf({ settings, config }: ServerFacts) {
   const { digest, awaitingRestart } = settings;
-  return digest === null ? null : { digest, awaiting_restart: awaitingRestart };
+  if (digest === null) return null;
+  const hashes = operatorDigestsOf(config.auth).map((one) => hashText(one));
+  return { digest, awaiting_restart: awaitingRestart, operator_digests: hashes };
 }
 
 /** The operator asks without a login, and knows tenants by their names and revisions. */

@@ -384,6 +384,8 @@ export class FakeCluster {
     const file = this.#server.get("secrets", name)?.["data"]?.["tenants.cfg"] as string | undefined;
     const mounted = file === undefined ? null : parseTenancy(atob(file), name).tenants;
     const tenants = secretNames.includes(name) ? mounted : undefined;
-    return { ensembleUid: uid, founders, copyOf, tls, digest, tenants, ...atStart, ...restore };
+    const operatorDigests = data?.["zoo.cfg"].match(/(?<=operatorDigest=).*/giu) ?? [];
+    const live = { tls, digest, tenants, operatorDigests };
+    return { ensembleUid: uid, founders, copyOf, ...live, ...atStart, ...restore };
   }
 }

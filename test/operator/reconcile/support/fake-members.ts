@@ -4,8 +4,9 @@
  * that is based on an old membership. Also counts how often the voters lose their quorum.
  */
 
+import { hashText } from "../../../../src/base/index.ts";
 import type { Tenant } from "../../../../src/config/index.ts";
-import { OperatorError } from "../../../../src/operator/index.ts";
+import { OperatorError, operatorDigest } from "../../../../src/operator/index.ts";
 import type { ReasonOf } from "../../../../src/operator/api/conditions.ts";
 import type {
   ImportReading,
@@ -49,6 +50,8 @@ export interface MemberSettings {
   /** Undefined without tenancy, and null while their file is missing. */
   readonly tenants?: readonly Tenant[] | null | undefined;
   readonly image?: string | undefined;
+  /** The main one comes first. */
+  readonly operatorDigests?: readonly string[] | undefined;
 }
 
 /** The identity of servers of another ensemble. They do not report it. */
@@ -102,6 +105,10 @@ export class FakeMembers implements MemberAccess {
   tenantReports: Record<string, Partial<ReportedTenant>> = {};
   /** Whether the members' version has fences. */
   knowsFences = true;
+  /** The images of 0.6.0, which read one digest of the operator at their start. */
+  readonly withoutRotation = new Set<string | undefined>();
+  /** How often the operator has logged in with a password that an answering member refuses. */
+  lockouts = 0;
   readonly #fenced = new Map<number, string[]>();
   readonly #staged = new Map<number, ReportedStaging>();
   readonly #volumes = new Map<number, Volume>();
@@ -187,13 +194,35 @@ export class FakeMembers implements MemberAccess {
   }
 
   /** Gives a running member other settings. */
-  mount(sid: number, { digest, tls, tenants: mounted }: MemberSettings): void {
+  mount(sid: number, { digest, tls, tenants: mounted, operatorDigests }: MemberSettings): void {
     const settings = this.#alive.get(sid);
     if (settings === undefined || this.inattentive.has(sid)) return;
     const isOther = digest !== settings.digest;
-    const awaitRestart = settings.awaitRestart || (isOther && this.inflexible.has(sid));
+    const isFixed = this.withoutRotation.has(settings.image);
+    const isStale = isFixed && operatorDigests?.[0] !== settings.operatorDigests?.[0];
+    const awaitRestart = settings.awaitRestart || isStale || (isOther && this.inflexible.has(sid));
     const tenants = settings.tenants === undefined ? undefined : (mounted ?? settings.tenants);
-    this.#load(sid, { ...settings, digest, tls, tenants, awaitRestart });
+    this.#load(sid, {
+      ...settings,
+      digest,
+      tls,
+      tenants,
+      awaitRestart,
+      ...(!isFixed && { operatorDigests }),
+    });
+  }
+
+  /** Returns the running members that refuse a password of the operator. */
+  refusing(password: string): number[] {
+    return this.alive.filter((sid) => {
+      const { image, operatorDigests: all } = this.#alive.get(sid)!;
+      const digests = this.withoutRotation.has(image) ? all?.slice(0, 1) : all;
+      return digests?.includes(operatorDigest(password)) === false;
+    });
+  }
+
+  #logIn({ adminPassword }: EnsembleTarget): void {
+    if (this.refusing(adminPassword).some((sid) => !this.silent.has(sid))) this.lockouts += 1;
   }
 
   /** Whether every serving member accepts a tenant's password. */
@@ -274,7 +303,9 @@ export class FakeMembers implements MemberAccess {
     return Promise.resolve(new Map(asked.map(({ sid }) => [sid, this.#report(sid)])));
   }
 
-  readMembership({ ensemble, members, imported }: EnsembleTarget): Promise<Membership | null> {
+  readMembership(target: EnsembleTarget): Promise<Membership | null> {
+    const { ensemble, members, imported } = target;
+    this.#logIn(target);
     this.membershipReadings += 1;
     const { committed, clientPort, leader } = this;
     const asked = [...members.map((one) => one.clientPort), ensemble.spec.service.client.port];
@@ -356,9 +387,10 @@ export class FakeMembers implements MemberAccess {
   }
 
   transferLeadership(
-    _target: EnsembleTarget,
+    target: EnsembleTarget,
     { from, to }: { from: number; to: number },
   ): Promise<void> {
+    this.#logIn(target);
     if (this.refuses || this.leader !== from) return Promise.reject(refusal());
     this.deeds.push(`lead ${to}`);
     this.leader = to;
@@ -453,8 +485,15 @@ export class FakeMembers implements MemberAccess {
   }
 
   #settingsOf(sid: number): ObservedReport["settings"] {
-    const { digest = "", awaitRestart = false } = this.#alive.get(sid) ?? {};
-    return { digest, awaitsRestart: awaitRestart };
+    const {
+      digest = "",
+      awaitRestart = false,
+      image,
+      operatorDigests: all,
+    } = this.#alive.get(sid) ?? {};
+    const hashes = all?.map((one) => hashText(one));
+    const operatorDigests = this.withoutRotation.has(image) ? undefined : hashes;
+    return { digest, awaitsRestart: awaitRestart, operatorDigests };
   }
 
   #isSynced(sid: number): boolean {

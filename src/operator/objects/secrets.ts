@@ -1,9 +1,9 @@
-/** Reads the Secrets of tenants, which others may have taken or broken. */
+/** Reads the operator's Secrets, which others may have taken or broken. */
 import * as v from "valibot";
 import { SECRET, type KubeClient, type KubeObject } from "../../kube/index.ts";
 import type { KubeObject as Child, Labels } from "../desired/child.ts";
-import { assertOurs } from "../objects/child-writer.ts";
-import { FreshReader } from "../objects/cluster-reader.ts";
+import { assertOurs } from "./child-writer.ts";
+import { FreshReader } from "./cluster-reader.ts";
 
 /** Returns the Secret that `wanted` names. @throws KubeError; what `assertOurs()` throws. */
 export async function readOwnSecret(

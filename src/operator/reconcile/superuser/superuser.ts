@@ -1,0 +1,241 @@
+/**
+ * Keeps the password of one ensemble's superuser, and rotates it as `advanceLogin()` says. Once a
+ * password is known, no problem with its Secrets holds up any other step.
+ */
+import { KubeError, SECRET, type KubeClient, type KubeObject } from "../../../kube/index.ts";
+import type { Timers } from "../../../system/index.ts";
+import type { ConditionFact } from "../../api/conditions.ts";
+import type { Ensemble } from "../../api/index.ts";
+import { SUPERUSER_OVERLAP_SECONDS } from "../../api/superuser-schema.ts";
+import { adminSecretName, adminStateName } from "../../desired/identity.ts";
+import type { Owner } from "../../desired/index.ts";
+import type { OperatorPasswords } from "../../members/operator-digest.ts";
+import { hashOf } from "../../objects/applied-children.ts";
+import { canonicalJson } from "../../objects/canonical-json.ts";
+import { assertOurs } from "../../objects/child-writer.ts";
+import type { ClusterReader } from "../../objects/cluster-reader.ts";
+import { readPublished, type SuperuserRecord } from "../../objects/superuser-record.ts";
+import { OperatorError } from "../../operator-error.ts";
+import { advanceLogin, findOverlapEndMs, isUnpublished } from "../../password-rotation.ts";
+import type { Login } from "../../password-rotation.ts";
+import { formatTime } from "../../plan/upgrade.ts";
+import { randomSecret } from "../../tenant-grants.ts";
+import { childErrorOf } from "../children/child-error.ts";
+import type { Observation } from "../observe/observe.ts";
+import { chooseRecord, isImmutable, publishRecord, readAdminSecrets } from "./admin-secrets.ts";
+import { storeRecord, type AdminSecrets } from "./admin-secrets.ts";
+import { findOutdatedPod, hasInflexibleMember, isAlone, isLoaded } from "./password-users.ts";
+
+/** Secrets cannot be watched. In a large fleet they are read less often, to bound the requests. */
+const READ_MS = 30_000;
+const READ_MS_PER_ENSEMBLE = 2_000;
+
+/** Pods cannot start without the Secret. After this, it returns with the previous password. */
+const MISSING_MS_MAX = 30_000;
+
+/** The generation of a password whose Secret was deleted. Every spec asks for a higher one. */
+const DISCARDED = 0;
+
+export interface SuperuserTools {
+  readonly client: KubeClient;
+  readonly fresh: ClusterReader;
+  readonly timers: Timers;
+  readonly ensembles: () => readonly KubeObject[];
+}
+
+export class Superuser {
+  #record: SuperuserRecord | undefined;
+  #secrets: AdminSecrets = { published: undefined, state: undefined };
+  /** False after a failed request. Nothing is written until the Secrets have been read again. */
+  #isCurrent = false;
+  /** By the monotonic clock. */
+  #readAtMs = -Infinity;
+  #edition = "";
+  #missingSinceMs: number | null = null;
+  #problem: string | null = null;
+  #outdatedPod: string | undefined;
+
+  /** Whether a step is due at some time, even if nothing changes. */
+  get isBusy(): boolean {
+    return !this.#isCurrent || this.#record?.login.previousPassword !== undefined;
+  }
+
+  /** After an edit of the Ensemble's spec or annotations, `load()` reads the Secrets at once. */
+  noteEdits({ metadata }: KubeObject): void {
+    const edition = hashOf([metadata["generation"], metadata["annotations"]]);
+    if (edition !== this.#edition) this.#readAtMs = -Infinity;
+    this.#edition = edition;
+  }
+
+  /**
+   * Returns null if the ensemble has no password, and none may be created.
+   *
+   * @throws only while no password is known: KubeError; OperatorError INVALID_OBJECT or
+   * OBJECT_REFUSED, and what `assertOurs()` throws.
+   */
+  async load(
+    owner: Owner,
+    tools: SuperuserTools,
+    { mayCreate }: { readonly mayCreate: boolean },
+  ): Promise<OperatorPasswords | null> {
+    if (this.#record === undefined) {
+      await this.#read(owner, tools);
+      if (mayCreate) this.#record ??= await this.#create(owner, tools.client);
+    } else if (tools.timers.monotonicMs() >= this.#readAtMs) {
+      await this.#attempt(adminSecretName(owner.ensemble), tools, () => this.#read(owner, tools));
+    }
+    return this.#passwords();
+  }
+
+  /** Takes the next step. Returns whether the members need other settings than were observed. */
+  async advance(observation: Observation, tools: SuperuserTools): Promise<boolean> {
+    const { ensemble, object, passwords, rejection } = observation;
+    if (!this.#isCurrent || rejection?.allowsOnlyRepairs === true) return false;
+    const owner = { ensemble, uid: object.metadata.uid };
+    this.#problem = null;
+    await this.#attempt(adminStateName(ensemble), tools, () => this.#store(owner, tools));
+    const publish = () => this.#publish(owner, observation, tools);
+    await this.#attempt(adminSecretName(ensemble), tools, publish);
+    return canonicalJson(this.#passwords()) !== canonicalJson(passwords);
+  }
+
+  /** Returns null until the first rotation or problem. */
+  describe(observation: Observation): ConditionFact<"PasswordRotated"> | null {
+    if (this.#problem !== null) return { reason: "SecretRefused", message: this.#problem };
+    if (this.#record === undefined) return null;
+    const { first, login } = this.#record;
+    const { generation, overlapSeconds } = wishOf(observation.ensemble);
+    const { published } = this.#secrets;
+    const secret = `Secret ${adminSecretName(observation.ensemble)}`;
+    const isWanted = generation > login.generation;
+    if (isUnpublished(login) && hasInflexibleMember(observation))
+      return { reason: "AwaitsUpgrade", message: "Members of 0.6.0 cannot rotate the password" };
+    if (isImmutable(published) && readPublished(published)?.login.password !== login.password)
+      return { reason: "SecretImmutable", message: `${secret} is immutable: delete it` };
+    const next = isWanted ? ". Another rotation follows" : "";
+    if (this.#outdatedPod !== undefined) {
+      const message = `Pod ${this.#outdatedPod} still has the previous password${next}`;
+      return { reason: "AwaitsPods", message };
+    }
+    const endMs = findOverlapEndMs(login, overlapSeconds);
+    if (endMs !== null) {
+      const message = `The previous password works until ${formatTime(endMs)}${next}`;
+      return { reason: "Overlap", message };
+    }
+    if (first === login.password && !isWanted) return null;
+    if (isWanted || isUnpublished(login) || !isAlone(observation, login.password))
+      return { reason: "ReloadPending", message: "Waiting for all members to load the change" };
+    return { reason: "Rotated", message: `Only the password in ${secret} works` };
+  }
+
+  #passwords(): OperatorPasswords | null {
+    if (this.#record === undefined) return null;
+    const { first, login } = this.#record;
+    const { password, previousPassword: previous } = login;
+    const isShown = readPublished(this.#secrets.published)?.login.password === password;
+    return previous !== undefined && isUnpublished(login) && !isShown
+      ? { first, published: previous, second: password }
+      : { first, published: password, second: previous };
+  }
+
+  async #read(owner: Owner, { fresh, timers, ensembles }: SuperuserTools): Promise<void> {
+    const secrets = await readAdminSecrets(fresh, owner, this.#isCurrent ? this.#secrets : null);
+    const record = await chooseRecord(secrets, this.#record, owner, fresh);
+    const isDeleted = record && isDiscarded(record.login, secrets.published);
+    this.#record = isDeleted
+      ? { ...record, login: { ...record.login, generation: DISCARDED } }
+      : record;
+    this.#secrets = secrets;
+    this.#isCurrent = true;
+    const fleetMs = ensembles().length * READ_MS_PER_ENSEMBLE;
+    this.#readAtMs = timers.monotonicMs() + Math.max(READ_MS, fleetMs);
+  }
+
+  async #create(owner: Owner, client: KubeClient): Promise<SuperuserRecord> {
+    const { published } = this.#secrets;
+    if (published !== undefined) {
+      assertOurs(published, owner);
+      const { namespace = "", name } = published.metadata;
+      throw new OperatorError("INVALID_OBJECT", `Secret ${namespace}/${name} has no password`);
+    }
+    const password = randomSecret();
+    const { generation } = wishOf(owner.ensemble);
+    const record = { first: password, login: { uid: owner.uid, generation, password } };
+    try {
+      const created = await publishRecord(client, owner, record, undefined);
+      this.#secrets = { ...this.#secrets, published: created };
+      return record;
+    } catch (error) {
+      if (!(error instanceof KubeError) || !error.isRefusal) throw error;
+      throw new OperatorError("OBJECT_REFUSED", error.said, error);
+    }
+  }
+
+  /** A new password is stored before anything else knows of it. */
+  async #store(owner: Owner, { client, timers }: SuperuserTools): Promise<void> {
+    if (this.#record === undefined) return;
+    const { first, login: known } = this.#record;
+    const { published, state } = this.#secrets;
+    const { generation, overlapSeconds } = wishOf(owner.ensemble);
+    const nowMs = timers.wallMs();
+    const isDue = nowMs >= (findOverlapEndMs(known, overlapSeconds) ?? Infinity);
+    this.#outdatedPod =
+      isDue && published
+        ? await findOutdatedPod(client, published, known.overlapFromMs ?? nowMs)
+        : undefined;
+    // Without the Secret, no pod can have got the new password.
+    const isHeld = published === undefined || this.#outdatedPod !== undefined;
+    const request = {
+      ...{ uid: owner.uid, generation, password: randomSecret() },
+      overlapSeconds: isHeld ? Infinity : overlapSeconds,
+      isWanted: (login: Login) => generation > login.generation,
+    };
+    const login = advanceLogin(known, request, readPublished(published)?.login.password, nowMs);
+    const stored = await storeRecord(client, owner, { first, login }, state);
+    this.#secrets = { published, state: stored };
+    this.#record = { first, login };
+    if (login.previousPassword !== undefined)
+      this.#readAtMs = Math.min(this.#readAtMs, timers.monotonicMs() + READ_MS);
+  }
+
+  async #publish(owner: Owner, observation: Observation, tools: SuperuserTools): Promise<void> {
+    if (this.#record === undefined) return;
+    const { published } = this.#secrets;
+    const { first, login } = this.#record;
+    const nowMs = tools.timers.monotonicMs();
+    this.#missingSinceMs = published === undefined ? (this.#missingSinceMs ?? nowMs) : null;
+    const password = this.#passwords()?.published ?? login.password;
+    const isEarly = password !== login.password && !isLoaded(observation, login.password);
+    const isAwaited = nowMs - (this.#missingSinceMs ?? -Infinity) < MISSING_MS_MAX;
+    if (isEarly && isAwaited && !hasInflexibleMember(observation)) return;
+    const shown = isEarly ? { uid: login.uid, generation: DISCARDED, password } : login;
+    const written = await publishRecord(tools.client, owner, { first, login: shown }, published);
+    this.#secrets = { ...this.#secrets, published: written };
+  }
+
+  async #attempt(name: string, { timers }: SuperuserTools, work: () => Promise<void>) {
+    try {
+      await work();
+    } catch (error) {
+      const child = { apiVersion: "v1", kind: SECRET.kind, metadata: { name } };
+      const isGone = error instanceof KubeError && error.code === "NOT_FOUND";
+      const problem = isGone ? null : childErrorOf(child, error);
+      this.#problem ??= problem?.message ?? null;
+      this.#isCurrent = false;
+      this.#readAtMs = problem === null ? -Infinity : timers.monotonicMs() + READ_MS;
+    }
+  }
+}
+
+/** Whether the Secret of a password was deleted. It may be back, with the mark. */
+function isDiscarded(login: Login, published: KubeObject | undefined): boolean {
+  if (isUnpublished(login)) return false;
+  const shown = readPublished(published)?.login;
+  const isMarked = shown?.password === login.password && shown.generation === DISCARDED;
+  return published === undefined || isMarked;
+}
+
+function wishOf({ spec: { superuser } }: Ensemble) {
+  const { passwordGeneration = 1, overlapSeconds = SUPERUSER_OVERLAP_SECONDS } = superuser ?? {};
+  return { generation: passwordGeneration, overlapSeconds };
+}
