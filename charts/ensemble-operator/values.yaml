@@ -51,7 +51,7 @@ serviceAccount:
 
 logLevel: info
 
-# 100 Ensembles take about 105 MB and 6 % of a core.
+# 125 Ensembles with TLS and 500 tenants take about 150 MiB, and 180 MiB at the peak.
 resources:
   requests: { cpu: 50m, memory: 128Mi }
   limits: { memory: 256Mi }
