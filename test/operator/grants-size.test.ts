@@ -7,7 +7,7 @@ import { ownerWith } from "./desired/support/owner.ts";
 function ownerOf(identityLength: number) {
   const tenants = Array.from({ length: 200 }, (_, index) => ({
     ...{ namespace: `${index}`.padEnd(63, "a"), name: "a".repeat(63), path: `/team${index}` },
-    identities: [..."abcd"].map((one) => `sasl:${index}`.padEnd(identityLength, one)),
+    identities: ["a", "b", "c", "d"].map((one) => `sasl:${index}`.padEnd(identityLength, one)),
   }));
   return ownerWith({ tenancy: { tenants } });
 }
