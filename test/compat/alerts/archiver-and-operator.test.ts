@@ -23,7 +23,9 @@ async function start(port: number, args: readonly string[], env = {}) {
   return { run, read, until };
 }
 
-/** Starts an operator on a fake API server. */
+const LEADS = 'leader_election_master_status{name="ensemble-operator",controller="ensemble"}';
+
+/** Starts an operator on a fake API server, and waits for its metrics. */
 async function startOperator(election = "--no-leader-elect", shared?: FakeApiServer) {
   const api = shared ?? (await FakeApiServer.start());
   if (shared === undefined) onTestFinished(() => api.close());
@@ -38,7 +40,9 @@ async function startOperator(election = "--no-leader-elect", shared?: FakeApiSer
   const [port] = (await findFreePorts(1)) as [number];
   const flags = [election, `--health-port=${port}`, `--metrics-port=${port}`];
   const args = [ENTRY_POINT, "operator", "--image=ensemble:1.0.0", ...flags];
-  return { api, port, ...(await start(port, args, { KUBECONFIG: kubeconfig })) };
+  const operator = await start(port, args, { KUBECONFIG: kubeconfig });
+  await operator.until(LEADS, (value) => value >= 0);
+  return { api, port, ...operator };
 }
 
 describeWithPrometheus("Alerts beside the servers", () => {
@@ -145,12 +149,11 @@ describeWithPrometheus("Alerts beside the servers", () => {
   });
 
   test("report that no operator leads, also when all of its pods are gone", async () => {
-    const leads = 'leader_election_master_status{name="ensemble-operator",controller="ensemble"}';
     const election = "--lease-namespace=system";
     const leader = await startOperator(election);
-    await leader.until(leads, (value) => value === 1);
+    await leader.until(LEADS, (value) => value === 1);
     const standby = await startOperator(election, leader.api);
-    await standby.until(leads, (value) => value === 0);
+    await standby.until(LEADS, (value) => value === 0);
     const addresses = [leader, standby].map(({ port }) => `127.0.0.1:${port}`);
     const recording = await Recording.start(addresses, { source: "operator" });
 
