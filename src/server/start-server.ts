@@ -270,8 +270,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     resolve(undefined);
   });
   followCredentials(context);
-  followAdvertised(facts, processor);
-  followOperatorDigests(facts, processor);
+  followReloads(facts, processor);
   addPortChecks(context.readiness, replica, election);
   // Avoids an unhandled rejection while the ports open. The caller gets a derived promise.
   done.catch(() => undefined);
@@ -343,6 +342,11 @@ function followCredentials({ tls, gate, sasl, view }: MemberContext): void {
   // A proposed member's id may be in use by a guest, whose acknowledgements must not count for it.
   view.onChange(sweep);
   if (sasl !== null) view.onChange(() => sasl.sweep());
+}
+
+function followReloads(facts: ServerFacts, processor: RequestProcessor): void {
+  followAdvertised(facts, processor);
+  followOperatorDigests(facts, processor);
 }
 
 /** A member may join before its address is advertised. Clients must then read the members again. */

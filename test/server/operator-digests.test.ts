@@ -28,7 +28,7 @@ async function start(...passwords: string[]) {
       const read = () =>
         client.getData("/closed").then(
           () => "ok",
-          (error: Error) => String(error),
+          (error: unknown) => String(error),
         );
       return { states, read };
     },

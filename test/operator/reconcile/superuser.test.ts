@@ -243,7 +243,7 @@ test("in a fleet of 500, the Secret is read every 1,000 s, and after an edit", a
   const { cache } = world.startOperator().controller;
   const all = cache.all.bind(cache);
   cache.all = (type) =>
-    all(type).flatMap((one) => Array(type.kind === "Ensemble" ? 500 : 1).fill(one));
+    all(type).flatMap((one) => Array<typeof one>(type.kind === "Ensemble" ? 500 : 1).fill(one));
   await pass(20);
   const count = () => server.requests.filter(({ path }) => path.endsWith("/zk-admin")).length;
   const before = count();

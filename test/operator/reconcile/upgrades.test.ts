@@ -195,7 +195,7 @@ test.each(["conditions", "health"])("waves keep their order without status.%s", 
   const { world, pass, imageOf } = await openFleet({ ea: { upgrades: { wave: 1 } }, eb: {} });
   await world.stopOperators();
   const status = { ...(world.ensemble("eb").status as Json) };
-  delete status[field];
+  Reflect.deleteProperty(status, field);
   world.server.patch("ensembles", world.ensemble("eb"), { status });
   world.server.refuses = ({ path }) =>
     path.includes("/eb/status") ? { code: 409, reason: "Conflict", message: "changed" } : null;

@@ -106,7 +106,7 @@ export async function observe(
   options: ObserveOptions,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const { ensemble, tlsSecrets, passwords } = subject;
+  const { ensemble, tlsSecrets } = subject;
   const { reader, applied, refusals, wallMs } = options;
   const name: FullName = ensemble.metadata;
   const recorded = readRecord(ensemble);
@@ -121,11 +121,7 @@ export async function observe(
   ]);
   const oldReleases = findOldReleases(subject, releases, pods, live.sets);
   const reports = new Map([...answers].filter(([sid]) => !oldReleases.has(sid)));
-  const asked = {
-    ...withReachable(plain, reports),
-    tls: tlsOf(subject, pods, reports),
-    ...(passwords && { adminPassword: choosePassword(passwords, [...reports.values()]) }),
-  };
+  const asked = withLogin(withReachable(plain, reports), subject, pods, reports);
   const committed = await findMembership(asked, reports, options, signal);
   const clientPort = clientPortOf(live.sets, committed, recorded.imported);
   const target: EnsembleTarget = { ...asked, clientPort };
@@ -229,6 +225,18 @@ function withReachable(
 ): EnsembleTarget {
   if (![...reports.values()].some(({ isSynced }) => isSynced)) return target;
   return { ...target, members: target.members.filter(({ sid }) => reports.has(sid)) };
+}
+
+/** Adds the stores and the password that the members accept. */
+function withLogin(
+  target: EnsembleTarget,
+  subject: Subject,
+  pods: ReadonlyMap<number, KubeObject>,
+  reports: ReadonlyMap<number, ObservedReport>,
+): EnsembleTarget {
+  const { passwords } = subject;
+  const login = passwords && { adminPassword: choosePassword(passwords, [...reports.values()]) };
+  return { ...target, ...login, tls: tlsOf(subject, pods, reports) };
 }
 
 /** Returns the stores to connect with, if all servers accept TLS. */

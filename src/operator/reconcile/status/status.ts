@@ -100,10 +100,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
     ...buildImported(recorded),
     ...buildRecovery(recorded),
     ...(recorded.tls === undefined ? {} : { tls: recorded.tls }),
-    ...(hasPlacementDefaults(observation) ? { placementDefaults: true } : {}),
-    ...(hasResourceDefaults(observation) ? { resourceDefaults: true } : {}),
-    ...(hasAccessDefaults(observation) ? { accessDefaults: true } : {}),
-    ...(isOpenForImport(observation) ? { openForImport: true } : {}),
+    ...buildDefaults(observation),
     ...(acceptedSpec === undefined ? {} : { acceptedSpec }),
     ...(recorded.saslStep === undefined ? {} : { quorumSaslStep: recorded.saslStep }),
     ...observation.compared.connection,
@@ -145,6 +142,15 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       ...(facts.Imported === null ? [] : [build("Imported", facts.Imported)]),
       ...(facts.Recovered === null ? [] : [build("Recovered", facts.Recovered)]),
     ]),
+  };
+}
+
+function buildDefaults(observation: Observation): EnsembleStatus {
+  return {
+    ...(hasPlacementDefaults(observation) ? { placementDefaults: true } : {}),
+    ...(hasResourceDefaults(observation) ? { resourceDefaults: true } : {}),
+    ...(hasAccessDefaults(observation) ? { accessDefaults: true } : {}),
+    ...(isOpenForImport(observation) ? { openForImport: true } : {}),
   };
 }
 
