@@ -2286,7 +2286,6 @@ spec:
                         - Hibernated
                         - Halted
                         - AwaitsWindow
-                        - AwaitsSoak
                         - AwaitsSpec
                         - AwaitsQuorum
                         - AwaitsTurn
@@ -2295,7 +2294,9 @@ spec:
                         - UpgradeStuck
                         - Upgraded
                       type: string
-                      description: Its state, as in the condition Upgraded.
+                      description: >-
+                        Its state, as in the condition Upgraded. A soak is AwaitsTurn with
+                        notBefore.
                     waitsFor:
                       type: string
                       maxLength: 512

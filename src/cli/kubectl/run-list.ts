@@ -2,7 +2,7 @@
 import { orDash } from "../../base/index.ts";
 import type { ClusterFlags } from "../../kube/index.ts";
 import { Cluster } from "../../kube/user/index.ts";
-import { readFleet, type FleetRow } from "../../operator/inspect/index.ts";
+import { nameUpgradeState, readFleet, type FleetRow } from "../../operator/inspect/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output, type OutputFlags } from "../shared/output/output.ts";
@@ -40,7 +40,7 @@ export async function runList(
 
 export function formatRow(row: FleetRow): string[] {
   const { namespace, name, version, members, health, isPinned, upgrade } = row;
-  const state = upgrade?.reason ?? (isPinned ? "Pinned" : null);
+  const state = (upgrade && nameUpgradeState(upgrade)) ?? (isPinned ? "Pinned" : null);
   const awaited = upgrade?.waitsFor ?? upgrade?.notBefore ?? null;
   const target = upgrade === null || upgrade.reason === "Upgraded" ? null : upgrade.to;
   const cells = [version, members, health, state, awaited, target];

@@ -20,10 +20,11 @@ export const UPGRADES_SCHEMA = strictObject(
 /** `status.upgrade` */
 export const UPGRADE_STATUS = open("The latest upgrade to a default image of the operator.", {
   to: required(line("The default image to upgrade to.")),
+  // After a rollback, the previous operator refuses an Ensemble with a reason unknown to it.
   reason: required(
-    enumOf("Its state, as in the condition Upgraded.", [
+    enumOf("Its state, as in the condition Upgraded. A soak is AwaitsTurn with notBefore.", [
       ...(["Paused", "Hibernated", "Halted", "AwaitsWindow"] as const),
-      ...(["AwaitsSoak", "AwaitsSpec", "AwaitsQuorum", "AwaitsTurn"] as const),
+      ...(["AwaitsSpec", "AwaitsQuorum", "AwaitsTurn"] as const),
       ...(["Upgrading", "UpgradeFailed", "UpgradeStuck", "Upgraded"] as const),
     ]),
   ),

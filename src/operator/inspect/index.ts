@@ -9,6 +9,7 @@ export {
   specOf,
   type Outcome,
 } from "./backup-objects.ts";
+export { nameUpgradeState } from "../plan/upgrade.ts";
 export { placePods } from "./cluster-state.ts";
 export { findEnsemble, readTarget, requireObject, targetOf } from "./find-ensemble.ts";
 export type { ClusterEnsemble } from "./find-ensemble.ts";

@@ -159,7 +159,7 @@ function awaitSoak(earlier: readonly FleetEntry[], { image }: FleetPolicy): Wait
   const soaking = earlier.filter((one) => isActive(one) && one.upgrade?.to === image);
   const ends = soaking.flatMap(({ soaksUntil }) => soaksUntil ?? []);
   const notBefore = ends.sort().at(-1);
-  return notBefore === undefined ? null : { reason: "AwaitsSoak", notBefore };
+  return notBefore === undefined ? null : { reason: "AwaitsTurn", notBefore };
 }
 
 function awaitSlot(own: FleetEntry, others: readonly FleetEntry[], policy: FleetPolicy) {

@@ -4,6 +4,7 @@ import type { ConditionFact } from "../api/conditions.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import type { UpgradeStatus } from "../api/upgrades-schema.ts";
 import { expectedMembers, hasQuorum, isHealthy, type EnsembleView } from "./ensemble-view.ts";
+import type { Wait } from "./fleet.ts";
 import { isBootstrapping } from "./record.ts";
 import { outdatedMembers } from "./roll.ts";
 
@@ -101,8 +102,14 @@ function isRolledOut(view: EnsembleView): boolean {
   return areCurrent && hasQuorum(view) && expectedMembers(view).every((m) => isHealthy(view, m));
 }
 
+/** Returns the reason that users see. */
+export function nameUpgradeState({ reason, notBefore }: Wait): ConditionFact<"Upgraded">["reason"] {
+  return reason === "AwaitsTurn" && notBefore !== undefined ? "AwaitsSoak" : reason;
+}
+
 export function describeUpgrade(upgrade: UpgradeStatus): ConditionFact<"Upgraded"> {
-  const { reason, to, waitsFor = "", notBefore = "" } = upgrade;
+  const { to, waitsFor = "", notBefore = "" } = upgrade;
+  const reason = nameUpgradeState(upgrade);
   const rest = {
     Paused: "waits, because the ensemble is paused",
     Hibernated: "waits, because the ensemble is hibernated",

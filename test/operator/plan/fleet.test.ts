@@ -1,6 +1,13 @@
 /** The decision about upgrades, case by case. */
 import { expect, test } from "vitest";
 import { decideUpgrade, recordStart, type FleetEntry } from "../../../src/operator/plan/fleet.ts";
+import { nameUpgradeState } from "../../../src/operator/plan/upgrade.ts";
+
+/** After a rollback, that operator refuses an Ensemble that waits for any other. */
+const REASONS_OF_060 = [
+  ...["Paused", "Hibernated", "Halted"],
+  ...["AwaitsWindow", "AwaitsSpec", "AwaitsQuorum", "AwaitsTurn"],
+];
 
 const started = (reason: string, more = {}) => ({
   defaultImage: "new",
@@ -32,8 +39,10 @@ function decide(fields: readonly object[], policy = {}): string {
       own.defaultImage === full.image ? "-" : decideUpgrade(own, fleet.toReversed(), full),
     ).toEqual(turn);
     if (typeof turn === "string") return turn;
-    const detail = turn.reason === "AwaitsSoak" ? turn.notBefore : turn.waitsFor;
-    return [turn.reason, detail ?? []].flat().join(":");
+    expect(REASONS_OF_060).toContain(turn.reason);
+    const state = nameUpgradeState(turn);
+    const detail = state === "AwaitsSoak" ? turn.notBefore : turn.waitsFor;
+    return [state, detail ?? []].flat().join(":");
   });
   return turns.join(" ");
 }

@@ -99,7 +99,7 @@ export function runFleet({ seed, decide = decideUpgrade, print }: FleetRequest) 
         member.startTick = tick;
       } else if (turn !== "continue") {
         counts[turn.reason] = (counts[turn.reason] ?? 0) + 1;
-        const isTimed = turn.reason === "AwaitsWindow" || turn.reason === "AwaitsSoak";
+        const isTimed = turn.notBefore !== undefined;
         if (isTimed && member.entry.formerImages.includes(policy.image))
           throw new Violation("a rollback waits for no window or soak", member.entry.key);
       }
