@@ -14,3 +14,10 @@ export function isOldImage(image: string | undefined, ofOperator: string): boole
   const isOld = (tag: string): boolean => tag !== "" && isOutsideSupportWindow(tag);
   return isOld(tagOf(image ?? "")) && !isOld(tagOf(ofOperator));
 }
+
+/** Whether both tags begin with a version, and that of `image` is higher. */
+export function isLaterImage(image: string, other: string): boolean {
+  const [own, earlier] = [image, other].map((one) => /^v?(\d+\.\d+\.\d+)/u.exec(tagOf(one))?.[1]);
+  if (own === undefined || earlier === undefined) return false;
+  return own.localeCompare(earlier, "en", { numeric: true }) > 0;
+}

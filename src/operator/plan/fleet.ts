@@ -17,6 +17,7 @@
  */
 import { FORMER_IMAGES_MAX } from "../api/upgrades-schema.ts";
 import type { UpgradeRecord, UpgradeStatus } from "../api/upgrades-schema.ts";
+import { isLaterImage } from "../image-tags.ts";
 
 /** Rollbacks are a wave of their own, before all others. */
 const ROLLBACK_WAVE = Number.MIN_SAFE_INTEGER;
@@ -77,7 +78,8 @@ export function decideUpgrade(
 
 /**
  * Returns the images from which a change to `image` is a rollback. The whole fleet tells, because
- * an ensemble that was created since has never had `image`.
+ * an ensemble that was created since has never had `image`. A downgrade to an image that none has
+ * had is recorded like an upgrade, so only the tags show that the way back is no rollback.
  */
 function findReverted(fleet: readonly FleetEntry[], image: string): Set<string> {
   const later = fleet.flatMap(({ formerImages, defaultImage, upgrade }) => {
@@ -85,7 +87,7 @@ function findReverted(fleet: readonly FleetEntry[], image: string): Set<string> 
     if (index >= 0) return [...formerImages.slice(index), defaultImage];
     return (upgrade?.to === image && upgrade.reverts) || [];
   });
-  return new Set(later.filter((one) => one !== image));
+  return new Set(later.filter((one) => one !== image && !isLaterImage(image, one)));
 }
 
 function decideTurn(

@@ -180,6 +180,16 @@ test.each<[string, object[], string, object?]>([
 });
 
 test.each([
+  ["1.10.0", "1.9.0", "AwaitsWindow"],
+  ["1.9.0", "1.10.0", "start"],
+  ["1.9.0", "1.9.0-patched", "start"],
+  ["1.10.0", "latest", "start"],
+])("a return to %s from %s, with a closed window: %s", (former, present, expected) => {
+  const [image, defaultImage] = [former, present].map((tag) => `ensemble:${tag}`);
+  expect(decide([{ defaultImage, formerImages: [image], ...CLOSED }], { image })).toBe(expected);
+});
+
+test.each([
   ["a b c", "a b"],
   ["a b c b", "a"],
   ["a b c a", ""],
