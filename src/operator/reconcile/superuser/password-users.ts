@@ -48,9 +48,8 @@ export async function findOutdatedPod(
     const variables = podSpecOf(pod).containers.flatMap(({ env = [] }) => env);
     const logsIn = variables.some(({ valueFrom }) => valueFrom?.secretKeyRef?.name === name);
     if (!logsIn || ["Succeeded", "Failed"].includes(statusOf(pod).phase ?? "")) return false;
-    // An archiver is replaced for the new password. A Job ends by itself.
-    const loginId = annotationsOf(pod)[LOGIN_UID];
-    return loginId === undefined ? createdMsOf(pod) <= publishedMs : loginId !== loginIdOf(secret);
+    // A later pod has the new password, even if its schedule is refused and its template is stale.
+    return createdMsOf(pod) <= publishedMs && annotationsOf(pod)[LOGIN_UID] !== loginIdOf(secret);
   };
   const { objects } = await client.list(POD, { namespace, labelSelector: BACKUP_PODS });
   return objects.find(isOutdated)?.metadata.name;
