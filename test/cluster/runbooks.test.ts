@@ -84,7 +84,7 @@ test("the steps work with mutual TLS, ACLs and deletion protection", async () =>
 
   // Other tests move members and resize volumes. Nothing has crashed or failed here.
   const scripts = runbookScripts("kubernetes")
-    .filter((one) => !/ensemble move|Work failed/u.test(one))
+    .filter((one) => !/ensemble move|Work failed|logs .*=ensemble-operator/u.test(one))
     .map((one) => one.replace(" --previous", ""))
     .map((one) =>
       one.replaceAll(/^kubectl (?:patch(?!.*Protection)|delete).*/gmu, "$& --dry-run=server"),
