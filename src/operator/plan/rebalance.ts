@@ -10,15 +10,22 @@ import { expectedMembers, nameMembers, type EnsembleView } from "./ensemble-view
 const AFTER_START_MS = 300_000;
 const PAUSE_MS = 60_000;
 
+/** Whether clients may still be moved, now or after a pause. */
+export function mayRebalance(view: EnsembleView): boolean {
+  const { wanted, observed } = view;
+  if (wanted.rebalancesClients !== true || observed.recorded.phase !== "Running") return false;
+  return expectedMembers(view).some(
+    ({ report }) => (report?.load?.uptimeMs ?? Infinity) <= AFTER_START_MS,
+  );
+}
+
 /** Call this only when all members are healthy and as wanted. */
 export function planRebalance(view: EnsembleView): EnsembleStep | null {
-  const { rebalancesClients, isLeaderServing } = view.wanted;
-  if (rebalancesClients !== true || view.observed.recorded.phase !== "Running") return null;
+  if (!mayRebalance(view)) return null;
+  const { isLeaderServing } = view.wanted;
   const members = expectedMembers(view);
   const loads = members.flatMap(({ sid, report }) => (report?.load ? { sid, ...report.load } : []));
-  if (loads.length < members.length || loads.every(({ uptimeMs }) => uptimeMs > AFTER_START_MS)) {
-    return null;
-  }
+  if (loads.length < members.length) return null;
   if (loads.some(({ shedAgoMs }) => shedAgoMs !== null && shedAgoMs < PAUSE_MS)) return null;
   const serving = loads.filter(({ sid }) => isLeaderServing !== false || sid !== view.leader?.sid);
   const [busiest] = planShedding(serving);

@@ -6,7 +6,10 @@
 import type { EnsembleTarget, MemberAccess, MemberTarget } from "../members/member-access.ts";
 import { hashOf } from "../objects/applied-children.ts";
 import type { ObservedReport } from "../plan/ensemble-observed.ts";
-import { LAG_MAX } from "../plan/ensemble-view.ts";
+import { LAG_MAX, type EnsembleView } from "../plan/ensemble-view.ts";
+import { mayRebalance } from "../plan/rebalance.ts";
+import { membersToReload } from "../plan/settings.ts";
+import { awaitsTlsAfterImport, isAloneAfterImport } from "../plan/tls-stages.ts";
 import type { Observation } from "./observe/observe.ts";
 
 export class IdleCheck {
@@ -40,6 +43,15 @@ export class IdleCheck {
       ({ sid }) => digestOf(reports.get(sid) ?? null) === this.#digests.get(sid),
     );
   }
+}
+
+/**
+ * Whether an ensemble must not wait for its turn: its members are about to reload, or a step has
+ * only some minutes, which a check does not see pass. TLS after an import waits for the window.
+ */
+export function needsEveryPoll(view: EnsembleView): boolean {
+  const awaitsTls = awaitsTlsAfterImport(view) && isAloneAfterImport(view);
+  return awaitsTls || mayRebalance(view) || membersToReload(view).length > 0;
 }
 
 /** Leaves out what changes with the traffic of clients. */

@@ -27,7 +27,7 @@ import { readRecord } from "../plan/record.ts";
 import { membersToReload } from "../plan/settings.ts";
 import { defaultImageOf } from "../plan/upgrade.ts";
 import { executeAction, type ExternalAction } from "./execute-action.ts";
-import { IdleCheck } from "./idle-check.ts";
+import { IdleCheck, needsEveryPoll } from "./idle-check.ts";
 import { inviteMembers } from "./invite-members.ts";
 import { TRANSIENT, type ChildError } from "./children/child-error.ts";
 import { assertNamesFree, type Subject } from "./children/live-children.ts";
@@ -461,6 +461,7 @@ export class Reconciler {
     const isMissing = observed.members.some(({ pod, report }) => pod !== null && report === null);
     if (isRetrying || isUpgrading || isMissing || observed.fileProblems?.length) return null;
     if (memory.superuser.isBusy) return null;
+    if (needsEveryPoll(viewEnsemble(wantedOf(observation), observed))) return null;
     const nowMs = timers.monotonicMs();
     const turnMs = msUntilTurn(keyOf(ensemble.metadata), this.#memories.size, nowMs);
     return new IdleCheck(observation, nowMs + turnMs);
