@@ -232,7 +232,8 @@ export class Reconciler {
     const nowMs = this.#options.timers.monotonicMs();
     if (isWantedToServe && isInFailoverGrace(memory, view, nowMs)) {
       // This also happens while the leadership changes: no reason to act or to raise an alarm.
-      return { requeueAfterMs: AFTER_CONFLICT_MS };
+      // Only a poll gives a leader that is merely slow the full time to answer.
+      return { requeueAfterMs: AFTER_CONFLICT_MS, isPoll: true };
     }
     if (isManaged(observation) && !hasOldMembers(observation.observed)) {
       this.#assertLeader();

@@ -121,6 +121,28 @@ test("an edit is applied in a hurry, but no pod is deleted in one", async () => 
   expect(world.members().quorumLosses).toBe(0);
 });
 
+test("a leader that is too slow for a hurry does not count as a lost quorum", async () => {
+  const { world, pass, whenReady } = await open();
+  world.hasTenants = false;
+  world.apply(PLAIN);
+  world.startOperator();
+  await whenReady("zk");
+  const { silent, leader } = world.members();
+  world.beforeReports = ({ hurry }) => {
+    if (hurry?.aborted === true) silent.add(leader!);
+    else silent.clear();
+    return Promise.resolve();
+  };
+  const seen = new Set<string>();
+  const metadata = { ...world.ensemble().metadata, annotations: { edited: "1" } };
+  world.server.patch("ensembles", world.ensemble(), { metadata });
+  for (let second = 0; second < 10; second += 1) {
+    await pass(1);
+    seen.add(world.condition("Ready"));
+  }
+  expect(seen).toEqual(new Set(["True/AsWanted"]));
+});
+
 test("a restarted operator lists volumes once for all ensembles", async () => {
   const { world, whenReady, callsIn } = await open();
   const names = namesOf("zk", 3);
