@@ -11,9 +11,9 @@ import {
   targetRootOf,
 } from "../../subtree/index.ts";
 import type { ImportStep, Subtree } from "../../subtree/index.ts";
+import { withLastWords } from "../../system/process/last-words.ts";
 import { pathProblem } from "../../wire/index.ts";
 import { connectByFlags, type ConnectFlags } from "../shared/access/connect.ts";
-import { withLastWords } from "../shared/last-words.ts";
 import { readCount } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output, type OutputFlags } from "../shared/output/output.ts";

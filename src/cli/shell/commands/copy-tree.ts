@@ -4,7 +4,7 @@ import { ZkError, type EnsembleClient } from "../../../client/index.ts";
 import { KINDS_UNKNOWN, SubtreeError, importSubtree } from "../../../subtree/index.ts";
 import { compareSubtree, describeCaveats } from "../../../subtree/index.ts";
 import type { Subtree } from "../../../subtree/index.ts";
-import { withLastWords } from "../../shared/last-words.ts";
+import { withLastWords } from "../../../system/process/last-words.ts";
 import type { ShellContext } from "../shell-context.ts";
 import { stoppable } from "../stoppable.ts";
 import { optionsOf, planTarget, readSource } from "./subtree-transfer.ts";

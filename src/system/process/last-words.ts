@@ -1,5 +1,5 @@
 /** Lets a command say what a signal leaves unfinished. */
-import { exitCodeOfSignal } from "../../system/watchdog/index.ts";
+import { exitCodeOfSignal } from "../watchdog/index.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
