@@ -179,47 +179,48 @@ export type OnFrame = (chunk: Buffer, start: number, end: number) => void;
 
 /** Splits a byte stream into frames, without copying those that arrive whole. */
 export class FrameSplitter {
-  /** Copies of the parts of an unfinished frame that have arrived. */
-  #parts: Buffer[] = [];
-  #partBytes = 0;
-  /** The number of bytes that must have arrived before a frame can be complete. */
-  #wantedBytes = 0;
+  /** Begins with the bytes of an unfinished frame. Reusing it spares the client's collector. */
+  #rest = Buffer.alloc(0);
+  #restBytes = 0;
 
   /**
    * Takes the next received bytes and calls `onFrame` for every frame that is now complete.
    * @throws RangeError when a length field is negative or beyond 16 MiB.
    */
   push(received: Buffer, onFrame: OnFrame): void {
-    if (this.#partBytes > 0 && this.#partBytes + received.length < this.#wantedBytes) {
-      this.#keep(received);
-      return;
-    }
-    const chunk = this.#partBytes === 0 ? received : Buffer.concat([...this.#parts, received]);
-    this.#parts = [];
-    this.#partBytes = 0;
     let offset = 0;
-    this.#wantedBytes = 4;
-    while (chunk.length - offset >= 4) {
-      const length = chunk.readInt32BE(offset);
-      if (length < 0 || length > FRAME_BYTES_MAX) {
-        throw new RangeError(`Cannot read a frame: its length is ${length}`);
+    while (offset < received.length) {
+      const isWhole = this.#restBytes === 0 && received.length - offset >= 4;
+      const end = isWhole ? offset + frameBytesAt(received, offset) : Infinity;
+      if (end > received.length) offset = this.#collect(received, offset, onFrame);
+      else {
+        onFrame(received, offset + 4, end);
+        offset = end;
       }
-      const end = offset + 4 + length;
-      if (end > chunk.length) {
-        this.#wantedBytes = 4 + length;
-        break;
-      }
-      onFrame(chunk, offset + 4, end);
-      offset = end;
     }
-    if (offset < chunk.length) this.#keep(chunk.subarray(offset));
   }
 
-  /** Copies the bytes that are left over, because the socket fills the chunk again. */
-  #keep(bytes: Buffer): void {
-    this.#parts.push(Buffer.from(bytes));
-    this.#partBytes += bytes.length;
+  /** Copies a part of one frame, because the socket fills the chunk again. Returns its end. */
+  #collect(received: Buffer, offset: number, onFrame: OnFrame): number {
+    const wantedBytes = this.#restBytes < 4 ? 4 : frameBytesAt(this.#rest, 0);
+    if (wantedBytes > this.#rest.length) this.#rest = Buffer.concat([this.#rest], wantedBytes);
+    const end = Math.min(received.length, offset + wantedBytes - this.#restBytes);
+    this.#restBytes += received.copy(this.#rest, this.#restBytes, offset, end);
+    if (this.#restBytes === wantedBytes && wantedBytes === frameBytesAt(this.#rest, 0)) {
+      this.#restBytes = 0;
+      onFrame(this.#rest, 4, wantedBytes);
+    }
+    return end;
   }
+}
+
+/** Returns the length of a frame with its prefix. */
+function frameBytesAt(chunk: Buffer, offset: number): number {
+  const length = chunk.readInt32BE(offset);
+  if (length < 0 || length > FRAME_BYTES_MAX) {
+    throw new RangeError(`Cannot read a frame: its length is ${length}`);
+  }
+  return 4 + length;
 }
 
 /** Encodes any request from the fields of its body. */

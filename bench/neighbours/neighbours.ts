@@ -83,7 +83,8 @@ function keepBusy(
         if (frame === undefined) break;
         frames.push(frame);
       }
-      if (frames.length > 0) session.write(Buffer.concat(frames));
+      // Joining a long frame would only cost the cores that the servers share with this client.
+      if (frames.length > 0) session.write(frames.length > 1 ? Buffer.concat(frames) : frames[0]!);
       if (answered === sent) resolve(sent);
     };
     const onReply = (chunk: Buffer, start: number): void => {
