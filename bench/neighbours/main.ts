@@ -4,12 +4,13 @@
  * exit code is 1 if Ensemble cuts a client off.
  *
  *     npm run bench -- neighbours [--only multis,counts] [--side ours|apache|both] [--seconds 10]
- *                                 [--warm-up 20] [--follower shop,bank] [--cpu]
+ *                                 [--warm-up 20] [--follower shop,bank] [--cpu] [--apart]
  *                                 [--checkout DIR] [--folder DIR]
  *
  * The noisy team is `shop`, and the quiet one `bank`. They use the leader, except those that
  * `--follower` names. `--cpu` gives Ensemble's latencies in CPU time of the quiet team's server,
- * which depends less on other processes.
+ * which depends less on other processes. `--apart` gives the quiet team servers of its own, which
+ * shows what sharing the machine's cores and disk costs.
  * `--checkout` measures the last build of a checkout.
  */
 import { parseArgs } from "node:util";
@@ -30,6 +31,7 @@ const { values } = parseArgs({
     "warm-up": { type: "string", default: "20" },
     follower: { type: "string" },
     cpu: { type: "boolean", default: false },
+    apart: { type: "boolean", default: false },
     checkout: { type: "string" },
     folder: { type: "string" },
   },
@@ -56,6 +58,7 @@ const settings = {
   warmUpMs: parseNumber("--warm-up", values["warm-up"], 0, 600) * 1000,
   atFollower,
   countsCpu: values.cpu,
+  isApart: values.apart,
 };
 
 async function findProgram(): Promise<BuiltPackage | undefined> {

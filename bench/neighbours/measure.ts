@@ -24,6 +24,8 @@ export interface Trial {
   readonly atFollower: readonly Team[];
   /** Whether latencies are in CPU time of the main thread of the quiet team's server. */
   readonly countsCpu: boolean;
+  /** Whether the quiet team has three servers of its own, and so shares only the machine. */
+  readonly isApart: boolean;
 }
 
 /** Latencies are the quiet client's p99, and Infinity if it was cut off. */
@@ -36,26 +38,38 @@ export interface Outcome {
 const VALUE = Buffer.alloc(100, "x");
 const QUIET_FRAMES = [encodeGetData(1, "/bank"), encodeSetData(1, "/bank", VALUE)];
 
+type Sides = Readonly<Record<Team, Side>>;
+
 export async function measure(trial: Trial): Promise<Outcome> {
-  const { built } = trial;
-  const baseFolder = mkdtempSync(path.join(trial.folder, "trial-"));
+  const folder = mkdtempSync(path.join(trial.folder, "trial-"));
+  const worker = new Worker(new URL("./noisy-thread.ts", import.meta.url));
+  const started: Side[] = [];
+  const start = async (): Promise<Side> => {
+    const side = await startServers(trial, mkdtempSync(path.join(folder, "side-")));
+    started.push(side);
+    await prepare(side, trial);
+    return side;
+  };
+  try {
+    const shop = await start();
+    const sides = { shop, bank: trial.isApart ? await start() : shop };
+    if (trial.warmUpMs > 0) await runBoth(sides, worker, trial, trial.warmUpMs);
+    return await runBoth(sides, worker, trial, trial.measuredMs);
+  } finally {
+    await worker.terminate();
+    for (const side of started) await side.stop();
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function startServers({ built, neighbour }: Trial, baseFolder: string): Promise<Side> {
   const config = {
     maxClientCnxns: 0,
     enforceQuota: "true",
-    ...(built && tenantsIn(baseFolder, trial.neighbour)),
+    ...(built && tenantsIn(baseFolder, neighbour)),
   };
   const kind = built ? ({ name: "ours", built } as const) : ({ name: "apache" } as const);
-  const side = await startSide({ ...kind, serverCount: 3, baseFolder, config });
-  const worker = new Worker(new URL("./noisy-thread.ts", import.meta.url));
-  try {
-    await prepare(side, trial);
-    if (trial.warmUpMs > 0) await runBoth(side, worker, trial, trial.warmUpMs);
-    return await runBoth(side, worker, trial, trial.measuredMs);
-  } finally {
-    await worker.terminate();
-    await side.stop();
-    rmSync(baseFolder, { recursive: true, force: true });
-  }
+  return startSide({ ...kind, serverCount: 3, baseFolder, config });
 }
 
 /** Writes the tenants, and returns the setting for them. */
@@ -79,18 +93,25 @@ async function prepare(side: Side, { neighbour, built }: Trial): Promise<void> {
   }
 }
 
-async function runBoth(side: Side, worker: Worker, trial: Trial, forMs: number): Promise<Outcome> {
-  const leader = await side.findLeader();
-  const serverOf = (team: Team) =>
-    trial.atFollower.includes(team) ? side.members[leader.id % 3]! : leader;
-  const { id, ports } = serverOf("bank");
-  const { pid } = side.servers[id - 1]!;
+async function runBoth(
+  sides: Sides,
+  worker: Worker,
+  trial: Trial,
+  forMs: number,
+): Promise<Outcome> {
+  const serverOf = async (team: Team) => {
+    const leader = await sides[team].findLeader();
+    return trial.atFollower.includes(team) ? sides[team].members[leader.id % 3]! : leader;
+  };
+  const { id, ports } = await serverOf("bank");
+  const noisyPort = (await serverOf("shop")).ports.client;
+  const { pid } = sides.bank.servers[id - 1]!;
   const cpuMs = (): number => parseInt(readFileSync(`/proc/${pid}/schedstat`, "utf8"), 10) / 1e6;
   const nowMs = trial.countsCpu ? cpuMs : () => performance.now();
   const quiet = await Promise.all(
     QUIET_FRAMES.map((frame) => openQuiet(ports.client, frame, nowMs)),
   );
-  const task: NoisyTask = { name: trial.name, port: serverOf("shop").ports.client, forMs };
+  const task: NoisyTask = { name: trial.name, port: noisyPort, forMs };
   worker.postMessage(task);
   const load = once(worker, "message") as Promise<[number]>;
   const [readMs, writeMs] = await Promise.all(quiet.map((client) => client.measureDuring(load)));
