@@ -8,7 +8,19 @@ test.each([
   ["a large heap stays tight", 128, 4096, 40],
   ["a large heap stays tight where memory is short", 128, 280, 40],
 ])("%s", (_, usedMiB, limitMiB, percent) => {
-  expect(chooseGrowthPercent(usedMiB * 2 ** 20, limitMiB * 2 ** 20)).toBe(percent);
+  const heap = { usedBytes: usedMiB * 2 ** 20, limitBytes: limitMiB * 2 ** 20, fullCollections: 0 };
+  expect(chooseGrowthPercent(0, heap)).toBe(percent);
+});
+
+test.each([
+  ["frequent full collections give a small heap more room", 100, 3, 4096, 300],
+  ["occasional ones do not", 100, 2, 4096, 100],
+  ["the room stays while they go on", 300, 1, 4096, 300],
+  ["it ends with them", 300, 0, 4096, 100],
+  ["there is none where memory is short", 0, 9, 280, 0],
+])("%s", (_, percent, fullCollections, limitMiB, next) => {
+  const heap = { usedBytes: 20 * 2 ** 20, limitBytes: limitMiB * 2 ** 20, fullCollections };
+  expect(chooseGrowthPercent(percent, heap)).toBe(next);
 });
 
 test.each([

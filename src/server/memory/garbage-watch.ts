@@ -1,6 +1,6 @@
 /**
- * Collects garbage early when memory is short. V8 sees buffers as small objects, and lets 64 MiB
- * and more of dead ones pile up: large requests, or a whole tree that a snapshot has replaced.
+ * Collects dead buffers early. V8 sees them as small objects, and lets 64 MiB and more pile up:
+ * large requests, or a whole tree that a snapshot has replaced. Then it collects the whole heap.
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -9,7 +9,9 @@ import { residentBytes } from "../host/index.ts";
 import { MIB, type MemoryBudget } from "./memory-budget.ts";
 
 const CHECK_EVERY_MS = 20;
-/** V8 is left alone while so many MiB are free, and an eighth of the limit. */
+/** Most of so many new MiB of buffers are dead, and a young collection frees them in 1 ms. */
+const YOUNG_MIB = 16;
+/** Full collections are left to V8 while so many MiB are free, and an eighth of the limit. */
 const AMPLE_MIB = 112;
 /** The pause after a collection, as a multiple of its duration. */
 const COOLDOWN_FACTOR = 3;
@@ -20,20 +22,38 @@ type Collector = (options?: { type: "minor" }) => void;
 
 let collector: Collector | undefined;
 
+/** The growth of a size above its lowest point. */
+class Growth {
+  #leastBytes = Infinity;
+
+  mibUpTo(bytes: number): number {
+    this.#leastBytes = Math.min(this.#leastBytes, bytes);
+    return (bytes - this.#leastBytes) / MIB;
+  }
+
+  restartAt(bytes: number): void {
+    this.#leastBytes = bytes;
+  }
+}
+
 /** Starts to watch; returns the function that stops it. */
 export function watchGarbage(budget: Pick<MemoryBudget, "limitMiB">, clock: Clock): () => void {
-  let leastBytes = Infinity;
+  const sinceYoung = new Growth();
+  const sinceFull = new Growth();
   let cooldownUntilMs = 0;
   const timer = setInterval(() => {
     const { limitMiB } = budget;
-    const stepBytes = Math.max(8, limitMiB / 64) * MIB;
-    const bytes = getHeapStatistics().external_memory;
-    leastBytes = Math.min(leastBytes, bytes);
-    if (bytes - leastBytes < stepBytes) return;
+    let bytes = bufferBytes();
+    if (sinceYoung.mibUpTo(bytes) >= YOUNG_MIB) {
+      collectYoung();
+      bytes = bufferBytes();
+      sinceYoung.restartAt(bytes);
+    }
+    if (sinceFull.mibUpTo(bytes) < Math.max(8, limitMiB / 64)) return;
     const startMs = clock.monotonicMs();
     const freeMiB = limitMiB - residentBytes() / MIB;
     if (startMs < cooldownUntilMs && freeMiB > SCARCE_MIB) return;
-    leastBytes = bytes;
+    sinceFull.restartAt(bytes);
     if (freeMiB > Math.max(AMPLE_MIB, limitMiB / 8)) return;
     collect();
     const endMs = clock.monotonicMs();
@@ -49,10 +69,21 @@ export function collectIfWorth(garbageBytes: number): boolean {
   return isWorth;
 }
 
+function bufferBytes(): number {
+  return getHeapStatistics().external_memory;
+}
+
 function collect(): void {
-  if (collector === undefined) setFlagsFromString("--expose-gc");
-  collector ??= runInNewContext("gc") as Collector;
-  collector();
+  getCollector()();
   // Another thread frees the dead buffers, late on a busy machine. A young collection waits for it.
-  collector({ type: "minor" });
+  collectYoung();
+}
+
+function collectYoung(): void {
+  getCollector()({ type: "minor" });
+}
+
+function getCollector(): Collector {
+  if (collector === undefined) setFlagsFromString("--expose-gc");
+  return (collector ??= runInNewContext("gc") as Collector);
 }

@@ -3,13 +3,10 @@
  * panels of dashboards made for ZooKeeper work. Java metrics without a counterpart (threads,
  * classes, memory pools by collector) are left out.
  */
-import { PerformanceObserver, constants, type PerformanceEntry } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
 import { Counter, Gauge, type Registry } from "prom-client";
 import { manifest } from "../../system/installation.ts";
-
-/** An entry of type `gc`; the declared types of Node.js lack its `detail`. */
-type CollectionEntry = PerformanceEntry & { readonly detail?: { readonly kind: number } };
+import { COLLECTION_KINDS, onCollection } from "../../system/process/collections.ts";
 
 export function registerRuntimeMetrics(registry: Registry): void {
   registerMemory(registry);
@@ -26,12 +23,6 @@ export function registerRuntimeMetrics(registry: Registry): void {
     labelNames: ["version", "vendor", "runtime"],
     registers,
   }).set({ version: process.version, vendor: "Node.js", runtime: `V8 ${process.versions.v8}` }, 1);
-  const kinds = new Map([
-    [constants.NODE_PERFORMANCE_GC_MINOR, "minor"],
-    [constants.NODE_PERFORMANCE_GC_MAJOR, "major"],
-    [constants.NODE_PERFORMANCE_GC_INCREMENTAL, "incremental"],
-    [constants.NODE_PERFORMANCE_GC_WEAKCB, "weakcb"],
-  ]);
   const labelNames = ["gc"];
   const help = "Garbage collections, by kind";
   const count = new Counter({
@@ -46,16 +37,13 @@ export function registerRuntimeMetrics(registry: Registry): void {
     labelNames,
     registers,
   });
-  for (const gc of kinds.values()) for (const total of [count, sum]) total.inc({ gc }, 0);
-  new PerformanceObserver((list) => {
-    for (const entry of list.getEntries() as CollectionEntry[]) {
-      const { duration, detail } = entry;
-      const kind = detail?.kind ?? 0;
-      const labels = { gc: kinds.get(kind) ?? "other" };
-      count.inc(labels);
-      sum.inc(labels, duration / 1000);
-    }
-  }).observe({ entryTypes: ["gc"] });
+  for (const gc of COLLECTION_KINDS.values()) {
+    for (const total of [count, sum]) total.inc({ gc }, 0);
+  }
+  onCollection((gc, durationMs) => {
+    count.inc({ gc });
+    sum.inc({ gc }, durationMs / 1000);
+  });
 }
 
 /** Registers metrics of the heap and of the memory outside of it, which is mostly buffers. */

@@ -1,16 +1,25 @@
 /** Tunes V8 for a server, whose request objects live for one disk write. */
-import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
+import { onCollection } from "./collections.ts";
 
 const MiB = 1024 * 1024;
 /** By how many percent the heap may grow between two full collections. */
-const Growth = { byEngine: 0, tight: 40, roomy: 100 } as const;
+const Growth = { byEngine: 0, tight: 40, roomy: 100, forBuffers: 300 } as const;
 /** Milliseconds between two checks of the heap. */
 const checkEveryMs = 2000;
+/** Only large values cause so many full collections of a small heap between two checks. */
+const FULL_COLLECTIONS_MAX = 2;
 /** How full the young generation is when it is collected, in percent. The most is V8's default. */
 const Trigger = { least: 10, most: 80 } as const;
 /** Moving so much to the old generation takes a young collection about 4 ms. */
 const PROMOTED_BYTES_MAX = MiB;
+
+interface HeapUse {
+  readonly usedBytes: number;
+  readonly limitBytes: number;
+  /** Since the last check. */
+  readonly fullCollections: number;
+}
 
 /** Call once, before the server starts. */
 export function tuneEngine(): void {
@@ -28,17 +37,24 @@ export function tuneEngine(): void {
  * V8 lets a large heap more than double. It gives a small one as little as 8 MiB of room, and new
  * buffers count against that, so large values would cause several collections a second.
  */
-export function chooseGrowthPercent(usedBytes: number, limitBytes: number): number {
-  if (usedBytes >= 128 * MiB) return Growth.tight;
-  return usedBytes < 48 * MiB && limitBytes >= 512 * MiB ? Growth.roomy : Growth.byEngine;
+export function chooseGrowthPercent(percent: number, heap: HeapUse): number {
+  if (heap.usedBytes >= 128 * MiB) return Growth.tight;
+  if (heap.usedBytes >= 48 * MiB || heap.limitBytes < 512 * MiB) return Growth.byEngine;
+  const countMax = percent === Growth.forBuffers ? 0 : FULL_COLLECTIONS_MAX;
+  return heap.fullCollections > countMax ? Growth.forBuffers : Growth.roomy;
 }
 
 /** Once the heap has been large, it keeps the low growth factor. */
 function controlHeapGrowth(): void {
   let percent: number = Growth.byEngine;
+  let fullCollections = 0;
+  onCollection((kind) => {
+    if (kind === "major") fullCollections += 1;
+  });
   const timer = setInterval(() => {
-    const heap = getHeapStatistics();
-    const next = chooseGrowthPercent(heap.used_heap_size, heap.heap_size_limit);
+    const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
+    const next = chooseGrowthPercent(percent, { usedBytes, limitBytes, fullCollections });
+    fullCollections = 0;
     if (next !== percent) setFlagsFromString(`--heap-growing-percent=${next}`);
     percent = next;
     if (percent === Growth.tight) clearInterval(timer);
@@ -59,13 +75,13 @@ export function chooseTriggerPercent(percent: number, promotedBytes: number): nu
 function controlPauses(): void {
   let percent: number = Trigger.most;
   let oldBytes = oldSpaceBytes();
-  new PerformanceObserver((collections) => {
+  onCollection(() => {
     const grownBytes = oldSpaceBytes() - oldBytes;
     oldBytes += grownBytes;
-    const next = chooseTriggerPercent(percent, grownBytes / collections.getEntries().length);
+    const next = chooseTriggerPercent(percent, grownBytes);
     if (next !== percent) setFlagsFromString(`--minor-gc-task-trigger=${next}`);
     percent = next;
-  }).observe({ type: "gc" });
+  });
 }
 
 function oldSpaceBytes(): number {
