@@ -167,7 +167,7 @@ describe("WatchTable", () => {
       table.sweep();
       return table.watchCount;
     });
-    expect(counts).toEqual([4000, 0, 4000, 0, 4000, 0]);
+    expect(counts).toEqual([4750, 0, 4750, 0, 4750, 0]);
   });
 
   test("counts the same watches as a simple model", () => {

@@ -5,7 +5,7 @@
 
 /** Further entries go into the shards. */
 const UNSHARDED_MAX = 16_384;
-const SHARD_BITS = 7;
+const SHARD_COUNT = 128;
 
 export class ShardedMap<Value> {
   readonly #first = new Map<string, Value>();
@@ -34,7 +34,7 @@ export class ShardedMap<Value> {
       return;
     }
     if (this.#shards.length === 0)
-      this.#shards = Array.from({ length: 1 << SHARD_BITS }, () => new Map<string, Value>());
+      this.#shards = Array.from({ length: SHARD_COUNT }, () => new Map<string, Value>());
     this.#shardOf(key).set(key, value);
     this.#shardedCount += 1;
   }
@@ -49,10 +49,14 @@ export class ShardedMap<Value> {
     if (this.#shardOf(key).delete(key)) this.#shardedCount -= 1;
   }
 
-  /** The hash is FNV-1a. Keys that collide in it cost only what they would in one `Map`. */
+  /**
+   * The hash is FNV-1a. Keys that collide in it cost only what they would in one `Map`. The first
+   * shard gets twice as many keys as the last, because equal shards would all double at once.
+   */
   #shardOf(key: string): Map<string, Value> {
     let hash = 0x811c9dc5;
     for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
-    return this.#shards[hash & ((1 << SHARD_BITS) - 1)]!;
+    const place = ((hash ^ (hash >>> 16)) & 0xffff) / 0x10000;
+    return this.#shards[Math.floor((SHARD_COUNT * place * (2 + place)) / 3)]!;
   }
 }

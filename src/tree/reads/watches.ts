@@ -46,7 +46,7 @@ export const WatcherType = {
 export const WatchMode = { persistent: 0, persistentRecursive: 1 } as const;
 
 /** One `sweep` removes so many watches, and twice the new ones, which keeps up with any load. */
-const SWEPT_WATCHES = 1000;
+const SWEPT_WATCHES = 250;
 
 /** Returns a copy, which stays as it is while the watchers are told. */
 function distinctWatchers(found: readonly Watches<Watcher>[]): Iterable<Watcher> {
