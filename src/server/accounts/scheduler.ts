@@ -22,7 +22,7 @@ interface Allowance {
 
 /** Long batches are more efficient, and delay nobody else while one account has the server. */
 const ALONE: Allowance = { sliceMs: 10, windowMs: 50 };
-const SHARED: Allowance = { sliceMs: 2, windowMs: 8 };
+const SHARED: Allowance = { sliceMs: 1, windowMs: 4 };
 /** The server counts as shared for this long after it has changed from one account to another. */
 const SHARED_FOR_MS = 1000;
 const FLOWS_PER_SLICE = 4;

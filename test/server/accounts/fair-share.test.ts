@@ -306,7 +306,7 @@ describe("Requests in flight", () => {
       write(client, 100, "x".repeat(20_000));
       return sentCount();
     };
-    expect([inFlight(true), inFlight(false)]).toEqual([70, 12]);
+    expect([inFlight(true), inFlight(false)]).toEqual([70, 6]);
   });
 
   test("are fewer if they take long to apply", () => {
