@@ -4,6 +4,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { countOf } from "../../src/base/index.ts";
 import { registerInspect } from "../../src/cli/index.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
 import { removeUnfinishedSnapshot } from "./support/apache-snapshots.ts";
@@ -67,7 +68,7 @@ await describeWithPeers("inspect and ZooKeeper's tools", [installApacheZooKeeper
       expect(sides).toEqual(
         totals.map(
           ([, nodes, bytes], at) =>
-            `${at === 0 ? "left" : "right"}: ${nodes} nodes, ${bytes} bytes`,
+            `${at === 0 ? "left" : "right"}: ${countOf(Number(nodes), "node")}, ${bytes} bytes`,
         ),
       );
 

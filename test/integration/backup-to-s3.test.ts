@@ -87,7 +87,7 @@ test("an archiver with only a public key loses nothing while it or the store is 
   const verify = await run("backup", "verify", archive, "--identity", "private.pem");
   expect(verify.output).toMatch(/^[^\n]+: good\n$/u);
   const drill = await run("backup", "drill", archive, "--identity", "private.pem");
-  expect(drill.output).toMatch(/ restored, \d+ nodes: good\n$/u);
+  expect(drill.output).toMatch(/ restored, [\d,]+ nodes: good\n$/u);
   const restored = ["restore", archive, "restored", "--zxid", formatHex(during.mzxid)];
   const restore = await run(...restored, "--identity", "private.pem");
   expect(restore.output).toContain(`(${formatHex(during.mzxid)})`);

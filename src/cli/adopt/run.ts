@@ -5,8 +5,8 @@
 import { dump } from "js-yaml";
 import { askMember, askServer, findMembers, type Member } from "../../admin/index.ts";
 import {
+  countOf,
   formatBytes,
-  formatCount,
   formatAddress,
   wrongValue,
   EnsembleError,
@@ -154,7 +154,7 @@ function formatManifest({ manifest, sizes: { nodes, dataBytes } }: Adoption): st
   const data = dataBytes === null ? "" : ` with ${formatBytes(dataBytes)}`;
   const hint = "# set to true when all clients know the new address";
   return [
-    `# Takes over a running ZooKeeper ensemble of ${formatCount(nodes)} nodes${data}.`,
+    `# Takes over a running ZooKeeper ensemble of ${countOf(nodes, "node")}${data}.`,
     `${dump(manifest).trimEnd()} ${hint}`,
   ];
 }

@@ -1,5 +1,6 @@
 /** Describes what an archiver does, as lines for its log. */
 import type { ArchiverEvent, MaintenanceEvent } from "../../backup/index.ts";
+import { countOf } from "../../base/index.ts";
 import { formatHex } from "../../wire/index.ts";
 
 const failures = {
@@ -18,7 +19,7 @@ export function describeArchiverEvent(event: ArchiverEvent | MaintenanceEvent): 
       const { exactFrom, timeMs, nodeCount } = event.manifest;
       const point = `${formatHex(exactFrom)} (${new Date(timeMs).toISOString()})`;
       const what = event.kind === "base" ? "Base backup" : "Successful restore test";
-      return `${what} of ${event.ensemble}: ${nodeCount} nodes at ${point}`;
+      return `${what} of ${event.ensemble}: ${countOf(nodeCount, "node")} at ${point}`;
     }
     case "following": {
       const from = event.from === null ? "its beginning" : formatHex(event.from);

@@ -1,5 +1,6 @@
 /** `ensemble backup drill` and `ensemble backup prune`. */
 import { BackupError, drill, prune, readKnownPins, type ArchiveStore } from "../../backup/index.ts";
+import { countOf } from "../../base/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { chooseEnsembles } from "./choose-ensemble.ts";
@@ -24,8 +25,9 @@ export async function runDrill(
       const { manifest, warnings } = await drill(store, ensemble, { nowMs: deps.clock.wallMs() });
       const { exactFrom, timeMs, nodeCount } = manifest;
       const point = toShownPoint({ zxid: exactFrom, timeMs });
+      const nodes = countOf(nodeCount, "node");
       output.result({ ensemble, ...point, nodeCount, state: "good" }, ({ state }) => [
-        `${ensemble}: ${describeRecoveryPoint(point)} restored, ${nodeCount} nodes: ${state}`,
+        `${ensemble}: ${describeRecoveryPoint(point)} restored, ${nodes}: ${state}`,
       ]);
       for (const warning of warnings) output.remark(`warning: ${warning}`);
     });

@@ -6,7 +6,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import path from "node:path";
 import { BootstrapOffer, fixedOffer, offerRestored, portOf } from "../../backup/index.ts";
 import type { OfferAccess } from "../../backup/index.ts";
-import { EnsembleError } from "../../base/index.ts";
+import { EnsembleError, countOf } from "../../base/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { awaitCredentials, openArchiveStore } from "./open-archive-store.ts";
@@ -49,11 +49,10 @@ export async function runOffer(
       : new BootstrapOffer(first, (last) => readStore(job, last), clock);
     const server = await offerRestored(source, flags.token, port, access);
     const { archive: ensemble = null, nodeCount = 0 } = first === "empty" ? {} : first.offer;
+    const nodes = countOf(nodeCount, "node");
     output.result(
       { ensemble, nodeCount, port: portOf(server), warnings: job.warnings },
-      (offer) => [
-        `Offering ${nodeCount} nodes${ensemble ? ` of ${ensemble}` : ""} at port ${offer.port}`,
-      ],
+      (offer) => [`Offering ${nodes}${ensemble ? ` of ${ensemble}` : ""} at port ${offer.port}`],
     );
     const failure = source instanceof BootstrapOffer ? [source.failure] : [];
     await Promise.race([stopped.promise, ...failure]).finally(() => {

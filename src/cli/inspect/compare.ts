@@ -2,6 +2,7 @@
  * `ensemble inspect compare LEFT RIGHT`: shows where two snapshots differ in nodes and bytes.
  * ZooKeeper's counterpart is SnapshotComparer, which has the same thresholds.
  */
+import { countOf } from "../../base/index.ts";
 import { readKeyFile } from "../../storage/index.ts";
 import { SortedRecords } from "../../system/index.ts";
 import type { SnapshotNode } from "../../wire/index.ts";
@@ -74,11 +75,11 @@ function addUp(one: Compared, other: Compared): Compared {
 }
 
 function* toText(totals: Totals, shown: SortedRecords<Difference>): Generator<string> {
-  yield `left: ${totals.left.nodes} nodes, ${totals.left.bytes} bytes`;
-  yield `right: ${totals.right.nodes} nodes, ${totals.right.bytes} bytes`;
-  yield `only left: ${totals.onlyLeft} nodes`;
-  yield `only right: ${totals.onlyRight} nodes`;
-  yield `changed: ${totals.changed} nodes`;
+  yield `left: ${countOf(totals.left.nodes, "node")}, ${totals.left.bytes} bytes`;
+  yield `right: ${countOf(totals.right.nodes, "node")}, ${totals.right.bytes} bytes`;
+  yield `only left: ${countOf(totals.onlyLeft, "node")}`;
+  yield `only right: ${countOf(totals.onlyRight, "node")}`;
+  yield `changed: ${countOf(totals.changed, "node")}`;
   if (shown.values().next().done === true) return;
   yield "";
   yield* tableLines(["PATH", "NODES", "NODES+", "BYTES", "BYTES+"], () =>

@@ -1,7 +1,7 @@
 /** What `backup`, `restore` and `move` share: their options, and the wait for the operator. */
 import { dump } from "js-yaml";
 import { setTimeout as sleep } from "node:timers/promises";
-import { formatCount, formatDuration, EnsembleError } from "../../base/index.ts";
+import { countOf, formatDuration, EnsembleError } from "../../base/index.ts";
 import type { KubeObject, Manifest, ClusterFlags } from "../../kube/index.ts";
 import { attempt } from "../../kube/user/index.ts";
 import { STORE } from "../../operator/index.ts";
@@ -38,7 +38,7 @@ export function formatManifest(manifest: Manifest): string[] {
 }
 
 export function describeRecoveryPoint({ time = "", zxid = "", nodeCount = 0 }: Outcome): string {
-  return escapeLine(`${formatCount(nodeCount)} nodes as of ${time} (zxid ${zxid})`);
+  return escapeLine(`${countOf(nodeCount, "node")} as of ${time} (zxid ${zxid})`);
 }
 
 /** Waits for the phases of objects, and shows each step. */

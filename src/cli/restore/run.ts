@@ -9,7 +9,7 @@ import {
   restoreInto,
 } from "../../backup/index.ts";
 import type { BranchTarget, Restored, RestoreInput, RecoveryTarget } from "../../backup/index.ts";
-import { EnsembleError, shellWord } from "../../base/index.ts";
+import { EnsembleError, countOf, shellWord } from "../../base/index.ts";
 import { loadAsItsServer, type ServerConfig } from "../../config/index.ts";
 import { readKeyFile, readServerKeys, type DiskKeys } from "../../storage/index.ts";
 import { pathExists } from "../../system/files/index.ts";
@@ -247,7 +247,7 @@ function report(run: Run, done: Restored, places: object, advice: readonly strin
   const { nodeCount, warnings } = done;
   for (const warning of warnings) output.remark(`warning: ${warning}`);
   output.result({ source, ...places, ...toShownPoint(done), nodeCount, warnings }, (result) => [
-    `Restored ${source} to ${describeRecoveryPoint(result)}: ${nodeCount} nodes`,
+    `Restored ${source} to ${describeRecoveryPoint(result)}: ${countOf(nodeCount, "node")}`,
     ...advice,
   ]);
 }

@@ -105,7 +105,7 @@ export function testBucketArchives(start: (folder: string) => Promise<Bucket>): 
 
   test("a drill makes the log before it unneeded, and prune removes it after the grace period", async () => {
     const store = await openStore(archive);
-    expect(await run("backup", "drill", archive)).toMatch(/restored, \d+ nodes: good\n$/u);
+    expect(await run("backup", "drill", archive)).toMatch(/restored, [\d,]+ nodes: good\n$/u);
     // The newest part of the log always stays, so there must be one after the new base.
     const archiver = follow("900");
     await archiver.match(/^Archiving \S+ from 0x/mu);
