@@ -182,13 +182,17 @@ function watching(log: Write[], { fault, faultAt }: Pick<Case, "fault" | "faultA
   };
 }
 
+function expectLocked(copies: readonly SubtreeNode[]): void {
+  expect(copies.filter(({ acl }) => acl.some(({ perms }) => perms === 0))).toEqual([]);
+}
+
 async function expectCopied(trial: Trial, job: Job, { isLatest }: { isLatest: boolean }) {
   const { tool, drawn, earlier, result, name, root } = trial;
   const [originals, copies] = await Promise.all([job.source.nodes(root), job.target.nodes(root)]);
   expect(copies.map(({ subpath }) => subpath)).toEqual(result.map(({ subpath }) => subpath).sort());
   const copyAt = (subpath: string) => copies.find((copy) => copy.subpath === subpath)!;
   expect(copyAt("/x").data).toEqual(copyAt("/y").data);
-  expect(copies.filter(({ acl }) => acl.some(({ perms }) => perms === 0))).toEqual([]);
+  expectLocked(copies);
   for (const { subpath, data, acl, kind, counter } of originals) {
     const copy = copyAt(subpath);
     if (isLatest || !TWINS.includes(subpath)) expect(String(copy.data), subpath).toBe(String(data));
@@ -231,6 +235,7 @@ async function check(trial: Trial, source: Server, target: Server): Promise<stri
   else if (first.error.includes("not a consistent snapshot")) {
     expect(await locksTwins(job), first.error).toBe(true);
     expect([tool, drawn.isBusy]).toEqual(["mirror", true]);
+    expectLocked(await target.nodes(root));
   } else if (first.error !== "Error: killed") {
     expect(first.error).toMatch(/quota/u);
     expect(trial.mustFit, first.error).toBe(false);
