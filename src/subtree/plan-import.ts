@@ -7,7 +7,14 @@ import { Perms, isSameAcl } from "../wire/index.ts";
 import { findClickHouseWarnings } from "./clickhouse-warnings.ts";
 import { AclColumn, Flag, PlanRows } from "./plan-rows.ts";
 import { StepOrder, type ImportStep } from "./plan-steps.ts";
-import { FILL_PERMS, RAISE_MAX, interimAcl, lastingAcl, planRaise } from "./rules/index.ts";
+import {
+  FILL_PERMS,
+  RAISE_MAX,
+  interimAcl,
+  isInterim,
+  lastingAcl,
+  planRaise,
+} from "./rules/index.ts";
 import type { AclChange, AclsByPath, Identity, StoredAcls } from "./rules/index.ts";
 import { SubtreeError } from "./subtree-error.ts";
 import { inBatches, type NodeList, type SubtreeNode } from "./subtree-table.ts";
@@ -266,7 +273,7 @@ export class ImportPlanner {
   /** Whether a present znode has an interim ACL that this writer can remove. */
   #isUnlocked(row: number): boolean {
     const old = this.#rows.oldAcls.get(row) ?? [];
-    return lastingAcl(old).length < old.length && this.#writer.may(old, Perms.admin);
+    return isInterim(old) && this.#writer.may(old, Perms.admin);
   }
 
   #has(step: ImportStep): boolean {

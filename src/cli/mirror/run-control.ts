@@ -1,5 +1,5 @@
 /** Runs `ensemble mirror status`, `stop` and `resume`. They need only the target. */
-import { StoredState, readReport } from "../../subtree/mirror/index.ts";
+import { StoredState, readReport, stopMirror } from "../../subtree/mirror/index.ts";
 import { Output } from "../shared/output/output.ts";
 import { describeReport } from "./describe-mirror.ts";
 import type { MirrorDeps, TargetFlags } from "./mirror-flags.ts";
@@ -19,7 +19,10 @@ export async function runControl(
     if (command === "status") {
       output.result(await readReport(state, deps.clock), describeReport);
     } else {
-      await state.setStopped(command === "stop");
+      const remark = () => output.remark("No process confirmed the stop; checking all ACLs");
+      await (command === "stop"
+        ? stopMirror({ client, root }, state, remark)
+        : state.setStopped(false));
       const event = command === "stop" ? "stopped" : "resumed";
       output.result({ event, root }, () => [`The mirror into '${root}' is ${event}`]);
     }

@@ -7,7 +7,7 @@ import { ZkError, hasCode } from "../../client/index.ts";
 import { ReadBacklog } from "../../recipes/index.ts";
 import { counterOf } from "../../tree/index.ts";
 import { isSameAcl, openAcl } from "../../wire/index.ts";
-import { AclReplaced, type Target } from "../rules/index.ts";
+import { AclReplaced, isInterim, type Target } from "../rules/index.ts";
 import { pathAt } from "../subtree-format.ts";
 import { parentSubpath } from "../subtree-table.ts";
 import type { Counters } from "./counters.ts";
@@ -269,6 +269,15 @@ export class Copier {
     return this.planStep(subpath, pair, this.#held.keepsOpen(subpath, pair));
   }
 
+  /** Notes what a stop must do if it comes before the end of a plan. */
+  prepare(subpath: string, pair: Pair, { step, conflict }: Plan): void {
+    const { status, ending } = this.#parts;
+    // The clean-up may have overtaken this visit.
+    ending.signal.throwIfAborted();
+    if (step === undefined && conflict !== undefined && isInterim(pair.copy?.acl ?? [])) return;
+    status.unlocked.note(subpath, pair, step, this.#held.has(subpath));
+  }
+
   planStep(subpath: string, pair: Pair, fills = false): Plan {
     const { target, options } = this.#parts;
     if (subpath === "" && pair.original === null) throw new Interruption("The source was deleted");
@@ -284,7 +293,9 @@ export class Copier {
   ): Promise<{ next: string[]; hasCopy: boolean }> {
     const { reader, writer, status, options } = this.#parts;
     const { original, copy, receipt } = pair;
-    const { step, conflict } = this.plan(subpath, pair);
+    const plan = this.plan(subpath, pair);
+    const { step, conflict } = plan;
+    this.prepare(subpath, pair, plan);
     if (step !== undefined) {
       try {
         await writer.execute(subpath, step, receipt !== null);

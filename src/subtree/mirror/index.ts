@@ -7,4 +7,5 @@ export { Mirror } from "./mirror.ts";
 export { PathFilter } from "./path-filter.ts";
 export { readReport, type StoredReport } from "./read-report.ts";
 export { isReserved, type Problem } from "./state-format.ts";
+export { stopMirror } from "./stop-mirror.ts";
 export { StoredState } from "./stored-state.ts";

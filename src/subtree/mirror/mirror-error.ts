@@ -1,5 +1,8 @@
 /** Fatal mirror errors, and the interruption after which a mirror restarts its run. */
-import { CodedError } from "../../base/index.ts";
+import { CodedError, countOf } from "../../base/index.ts";
+import { pathAt } from "../subtree-format.ts";
+
+const LISTED_MAX = 20;
 
 export type MirrorErrorCode =
   /** An option is wrong, or two subtrees overlap. */
@@ -8,7 +11,7 @@ export type MirrorErrorCode =
   | "source"
   /** The state at the target is missing, unreadable or corrupt. */
   | "state"
-  /** A one-time copy could not begin or was cut short. */
+  /** A one-time copy could not begin or was cut short, or a stop was not clean. */
   | "unfinished"
   /** Some nodes are not copied, or not from one point in time. */
   | "conflict";
@@ -16,6 +19,19 @@ export type MirrorErrorCode =
 /** A failure that only the user can solve. */
 export class MirrorError extends CodedError<MirrorErrorCode> {
   override readonly name = "MirrorError";
+}
+
+/** The failure of a stop that leaves these relative paths unlocked. */
+export function interimAclsError(root: string, subpaths: readonly string[]): MirrorError {
+  const count = countOf(subpaths.length, "znode");
+  const unlisted = subpaths.length - LISTED_MAX;
+  const lines = [
+    `The mirror into '${root}' is stopped, but ${count} may still have an interim ACL:`,
+    ...subpaths.slice(0, LISTED_MAX).map((subpath) => `  ${pathAt(root, subpath)}`),
+    ...(unlisted > 0 ? [`  and ${unlisted} more`] : []),
+    "Run the mirror until it has caught up, or set the ACLs with 'ensemble shell setAcl'",
+  ];
+  return new MirrorError("unfinished", lines.join("\n"));
 }
 
 /** Ends a run. The next run checks everything again. */

@@ -25,10 +25,13 @@ import { Scan } from "./scan.ts";
 import type { Origin } from "./state-format.ts";
 import { StoredState } from "./stored-state.ts";
 import { TargetWriter } from "./target-writer.ts";
+import type { LockParts } from "./unlocked-copies.ts";
 
 const MEASURE_MS = 250;
 const PUBLISH_MS = 1000;
 const ENDING_ROUNDS_MAX = 100;
+/** The most time for the clean-up at the end of a run. */
+const LEAVE_MS = 10_000;
 /** How often a feed confirms its position. The lag depends on that of the source. */
 const PROGRESS_MS = { source: 50, target: 60_000 };
 
@@ -42,6 +45,10 @@ export class MirrorRun {
   /** Whether a feed has shown every change of the copies' ACLs since the last scan. */
   #seesTargetAcls = false;
   #hasTargetFeed = false;
+  #hold: Hold | undefined;
+  /** Set before the first write to a copy. */
+  #leave: ((signal: AbortSignal) => Promise<void>) | undefined;
+  #isSwitched = false;
 
   constructor(sides: Sides, options: MirrorOptions, status: MirrorStatus) {
     this.#sides = sides;
@@ -64,6 +71,10 @@ export class MirrorRun {
       await unlessAborted(stop, unlessAborted(this.#ending.signal, this.#work(target)));
     } finally {
       this.#interrupt("The run has ended");
+      const limit = AbortSignal.timeout(LEAVE_MS);
+      // What this fails to do remains in the status, for the next run or for the error of a stop.
+      if (this.#leave) await unlessAborted(limit, this.#leave(limit)).catch(() => undefined);
+      void this.#hold?.release();
     }
   }
 
@@ -85,6 +96,11 @@ export class MirrorRun {
     const fence = { lockNode, switchVersion, signal: ending.signal };
     const writer = new TargetWriter(state, target, fence);
     const reader = new PairReader({ source, target }, state, options, status);
+    this.#leave = (signal) => {
+      const unfenced = new TargetWriter(state, target, { lockNode, switchVersion: -1, signal });
+      const readCopy = (subpath: string) => reader.readCopy(subpath, { withData: false });
+      return this.#cleanUp({ target, readCopy, writer: unfenced }, state);
+    };
     const basics = { target, reader, writer, status, options, ending };
     const counters = new Counters(basics, source);
     const parts = { ...basics, counters };
@@ -115,6 +131,19 @@ export class MirrorRun {
     if (changes !== null) replay?.follow(changes).catch(fail);
     if (targetChanges !== null) this.#followTargetAcls(targetChanges, copier).catch(fail);
     await this.#replicate(parts, copier, { replay, quiet }, state);
+  }
+
+  /**
+   * Removes the interim ACLs. The session's requests are in order, so this sees the run's last
+   * writes. Its own need only the lock, for which `stopMirror` waits.
+   */
+  async #cleanUp(parts: LockParts, state: StoredState): Promise<void> {
+    const status = this.#status;
+    await status.unlocked.lock(parts);
+    // Only a full comparison finds what another process has left.
+    const knowsAll = status.report().phase === "following" && !this.#hasProblems;
+    if (!this.#isSwitched || !knowsAll || status.unlocked.subpaths.length > 0) return;
+    await parts.writer.commit(state.toWrite("progress", status.progress()));
   }
 
   /** A changed ACL triggers no watch. */
@@ -276,7 +305,10 @@ export class MirrorRun {
 
   /** Returns the version of the switch. A stopped mirror waits here for the end of the run. */
   async #checkStopSwitch(state: StoredState): Promise<number> {
-    const watch = (): void => this.#interrupt("The mirror was stopped or resumed");
+    const watch = (): void => {
+      this.#isSwitched = true;
+      this.#interrupt("The mirror was stopped or resumed");
+    };
     const { value, stat } = await state.read("switch", { watch });
     this.#atEnd(() => state.client.removeWatcher(state.pathOf("switch"), watch));
     this.#ending.signal.throwIfAborted();
@@ -298,9 +330,9 @@ export class MirrorRun {
     }
     const hold = free ?? (await lock.acquire({ signal }));
     hold.signal.addEventListener("abort", () => this.#interrupt("This process has lost the lock"));
-    this.#atEnd(() => void hold.release());
+    if (signal.aborted) void hold.release();
     signal.throwIfAborted();
-    return hold;
+    return (this.#hold = hold);
   }
 
   async #watch(

@@ -9,6 +9,7 @@ import {
 } from "../../base/index.ts";
 import type { Step } from "./plan-step.ts";
 import type { Problem, Progress } from "./state-format.ts";
+import { UnlockedCopies } from "./unlocked-copies.ts";
 
 /** Limits of the list of problems in a report, which must fit into one node. */
 const LISTED_MAX = 100;
@@ -42,6 +43,7 @@ export class MirrorStatus {
   /** The name of this process. */
   readonly process: string;
   readonly counts: Counts = { created: 0, changed: 0, deleted: 0 };
+  readonly unlocked = new UnlockedCopies();
   readonly #clock: Clock;
   readonly #onEvent: (event: MirrorEvent) => void;
   readonly #problems = new Map<string, Problem>();
@@ -86,6 +88,7 @@ export class MirrorStatus {
       // From now on only the active process knows these.
       this.#caughtUpMs = null;
       this.#problems.clear();
+      this.unlocked.clear();
     }
     this.#onEvent({ event: "phase", phase, reason });
   }

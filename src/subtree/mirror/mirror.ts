@@ -1,7 +1,7 @@
 /** A mirror process: it connects to both sides and works one run after another. */
 import { ZkError, hasCode, type EnsembleClient } from "../../client/index.ts";
 import { pauseBeforeRetry, unlessAborted } from "../../recipes/index.ts";
-import { Interruption } from "./mirror-error.ts";
+import { Interruption, interimAclsError } from "./mirror-error.ts";
 import type { MirrorOptions, Side, Sides } from "./mirror-options.ts";
 import { MirrorRun } from "./mirror-run.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
@@ -29,6 +29,10 @@ export class Mirror {
       while (!stop.aborted && !(await this.#tryRun(stop))) await pauseBeforeRetry(stop, RETRY_MS);
     } finally {
       await Promise.all([...this.#clients.values()].map((client) => client.close()));
+    }
+    const { subpaths } = this.#status.unlocked;
+    if (stop.aborted && subpaths.length > 0) {
+      throw interimAclsError(this.#options.target.root, subpaths);
     }
   }
 

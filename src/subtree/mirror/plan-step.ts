@@ -84,11 +84,15 @@ export function isProven({ copy, receipt }: Omit<Pair, "original">): boolean {
   return String(copy.stat.mzxid) === mzxid && foreignAcls <= 0;
 }
 
+export function hasSameData(original: Original, copy: SeenNode): boolean {
+  const empty = Buffer.alloc(0);
+  return (copy.data ?? empty).equals(original.data ?? empty);
+}
+
 /** Returns the next of up to three steps: an interim ACL, the data, and the copy's own ACL. */
 function change(original: Original, copy: SeenNode, { writer, fills }: Conditions): Step | null {
   const { acl, stat } = copy;
-  const empty = Buffer.alloc(0);
-  const isSameData = (copy.data ?? empty).equals(original.data ?? empty);
+  const isSameData = hasSameData(original, copy);
   const needs = (isSameData ? 0 : Perms.write) | (fills ? FILL_PERMS : 0);
   const interim = interimAcl({ before: acl, after: original.acl, needs }, writer);
   if (interim !== null) return { type: "setAcl", stat, acl: interim };

@@ -92,7 +92,10 @@ export class Scan {
       return null;
     }
     const { original, copy, receipt } = pair;
-    const { step, conflict } = copier.plan(subpath, pair);
+    const plan = copier.plan(subpath, pair);
+    const { step, conflict } = plan;
+    // What a later scan has read may be older than what a visit has noted.
+    if (this.#scope === "first") copier.prepare(subpath, pair, plan);
     if (step?.type === "create" && receipt === null && this.#scope === "first") {
       await this.#create({ subpath, step, hasReceipt: false });
       const acl = lastingAcl(step.original.acl);

@@ -46,6 +46,10 @@ export function lastingAcl(acl: readonly Acl[]): readonly Acl[] {
   return lasting.length > 0 ? lasting : acl.slice(1);
 }
 
+export function isInterim(acl: readonly Acl[]): boolean {
+  return withoutInterim(acl).length < acl.length;
+}
+
 function withoutInterim(acl: readonly Acl[]): readonly Acl[] {
   const at = acl.findIndex((entry) => entry.perms === 0 && isSameAcl([entry], [MARK]));
   return at < 0 ? acl : acl.slice(0, at);

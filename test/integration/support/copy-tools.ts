@@ -8,6 +8,7 @@ import { EnsembleClient, digestAcl, type ClientOptions } from "../../../src/clie
 import { compareSubtree, exportLive, importSubtree } from "../../../src/subtree/index.ts";
 import { readSubtree, targetRootOf, type SubtreeNode } from "../../../src/subtree/index.ts";
 import { Mirror, MirrorStatus, PathFilter } from "../../../src/subtree/mirror/index.ts";
+import type { MirrorOptions } from "../../../src/subtree/mirror/index.ts";
 import { systemTimers } from "../../../src/system/timers.ts";
 import { commandDeps } from "../../cli/support/command-deps.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
@@ -131,7 +132,11 @@ function runCopy(job: Job): Promise<void> {
 
 export async function runMirror(
   job: Job,
-  { status = new MirrorStatus("test", systemTimers, quiet), allowsInconsistent = false } = {},
+  {
+    status = new MirrorStatus("test", systemTimers, quiet),
+    stop = new AbortController().signal,
+    ...changes
+  }: { status?: MirrorStatus; stop?: AbortSignal } & Partial<MirrorOptions> = {},
 ): Promise<void> {
   const { root } = job;
   const endOf = (open: () => EnsembleClient) => ({
@@ -146,10 +151,9 @@ export async function runMirror(
     source: endOf(() => job.source.connect("super")),
     target: endOf(() => writerOf(job)),
     filter: new PathFilter([], []),
-    allowsInconsistent,
     ...{ onConflict: "keep", acl: null, rescanMs: 3_600_000, isOnce: true, acceptsSource: false },
   } as const;
-  await new Mirror(options, status).run(new AbortController().signal);
+  await new Mirror({ ...options, ...changes }, status).run(stop);
   const { problems } = status.progress();
   if (problems.length > 0) throw new Error(`Not copied: ${JSON.stringify(problems)}`);
 }
