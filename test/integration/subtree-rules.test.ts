@@ -206,6 +206,16 @@ describe("quotas", () => {
     ]);
   });
 
+  test("a mirror that is refused for a quota is no obstacle to a smaller one", async () => {
+    const [source, target] = [await Server.start(), await startTenant("shop.znodes=5")];
+    const job = { source, target, root: "/shop/app", user: "shop" };
+    await fill(source.admin, "/shop/app", 5);
+    await expect(TOOLS.mirror(job)).rejects.toThrow("it needs 7 znodes");
+    expect(await target.admin.countDescendants("/ensemble-mirror")).toBe(0);
+    await TOOLS.mirror({ ...job, root: "/shop/app/n0" });
+    expect(await target.admin.countDescendants("/shop")).toBe(2);
+  });
+
   test("a running mirror refuses a first copy that is too large, and later copies what fits", async () => {
     const [east, server] = [await Site.start(), await Server.start(["enforceQuota=true"])];
     const west = await Site.at(server.address);

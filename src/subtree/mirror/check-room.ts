@@ -13,6 +13,7 @@ import { MirrorError } from "./mirror-error.ts";
 import type { Side } from "./mirror-options.ts";
 import { statOf } from "./origin.ts";
 import { isProven } from "./plan-step.ts";
+import { missingParents } from "./prepare-target.ts";
 
 /** A relative path, and whether the target may have it. */
 interface Place {
@@ -20,22 +21,17 @@ interface Place {
   readonly mayExist: boolean;
 }
 
+type RoomParts = Pick<CopierParts, "target" | "reader" | "options" | "ending">;
+
 /**
  * Returns a leaf to copy after the counters have risen, if they need its room.
  *
- * @param parents the znodes to create above the target.
  * @throws MirrorError `conflict`
  */
-export async function checkRoom(
-  source: Side,
-  parts: CopierParts,
-  parents: readonly string[],
-): Promise<string | null> {
-  const { target, options, status } = parts;
-  if (!options.isOnce && status.progress().caughtUpMs !== null) return null;
+export async function checkRoom(source: Side, parts: RoomParts): Promise<string | null> {
   const estimate = new Estimate(source, parts);
   try {
-    return (await checkResult(target, estimate.growth(parents))) ? estimate.largestLeaf : null;
+    return (await checkResult(parts.target, estimate.growth())) ? estimate.largestLeaf : null;
   } catch (cause) {
     if (!(cause instanceof SubtreeError)) throw cause;
     throw new MirrorError("conflict", cause.message, { cause });
@@ -49,14 +45,15 @@ class Estimate {
   #largestBytes = 0;
   readonly #found: Growth[] = [];
   readonly #source: Side;
-  readonly #parts: CopierParts;
+  readonly #parts: RoomParts;
 
-  constructor(source: Side, parts: CopierParts) {
+  constructor(source: Side, parts: RoomParts) {
     this.#source = source;
     this.#parts = parts;
   }
 
-  async *growth(parents: readonly string[]): AsyncGenerator<Growth[]> {
+  async *growth(): AsyncGenerator<Growth[]> {
+    const parents = await missingParents(this.#parts.target);
     yield parents.map((path) => ({ path, znodes: 1, bytes: 0 }));
     const root: Place = { subpath: "", mayExist: true };
     const walk = walkSubtree([root], (place) => this.#visit(place), { order: "depthFirst" });

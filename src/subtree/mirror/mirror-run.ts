@@ -23,7 +23,7 @@ import { Replay } from "./replay.ts";
 import { refuseReverseMirror } from "./reverse-mirror.ts";
 import { Scan } from "./scan.ts";
 import type { Origin } from "./state-format.ts";
-import { StoredState } from "./stored-state.ts";
+import type { StoredState } from "./stored-state.ts";
 import { TargetWriter } from "./target-writer.ts";
 import type { LockParts } from "./unlocked-copies.ts";
 
@@ -45,6 +45,8 @@ export class MirrorRun {
   /** Whether a feed has shown every change of the copies' ACLs since the last scan. */
   #seesTargetAcls = false;
   #hasTargetFeed = false;
+  /** What the quota check of a new mirror has found, which precedes its state. */
+  #room: { readonly lastLeaf: string | null } | undefined;
   #hold: Hold | undefined;
   /** Set before the first write to a copy. */
   #leave: ((signal: AbortSignal) => Promise<void>) | undefined;
@@ -84,10 +86,12 @@ export class MirrorRun {
     const status = this.#status;
     const ending = this.#ending;
     const origin = await this.#readOrigin();
-    // A refused mirror must leave no state, which would keep others from its target.
-    if (origin.isWhole && !(await StoredState.exists(target)))
-      await refuseReverseMirror(this.#sides);
-    const state = await prepareTarget(this.#sides, origin);
+    const state = await prepareTarget(this.#sides, origin, async () => {
+      if (origin.isWhole) await refuseReverseMirror(this.#sides);
+      const noReceipts = { readReceipt: () => Promise.resolve(null) };
+      const reader = new PairReader({ source, target }, noReceipts, options, status);
+      this.#room = { lastLeaf: await checkRoom(source, { target, reader, options, ending }) };
+    });
     await this.#checkSource(state);
     const switchVersion = await this.#checkStopSwitch(state);
     const { path: lockNode } = await this.#takeLock(state);
@@ -236,9 +240,8 @@ export class MirrorRun {
 
   async #copyAll(parts: CopierParts, copier: Copier): Promise<void> {
     const { reader, target, ending } = parts;
-    const parents = await missingParents(target);
-    const lastLeaf = (reader.postponed = await checkRoom(this.#sides.source, parts, parents));
-    for (const path of parents) {
+    const lastLeaf = (reader.postponed = await this.#checkRoom(parts));
+    for (const path of await missingParents(target)) {
       await reader.storedAcls([{ path, acl: openAcl }]);
       ending.signal.throwIfAborted();
       await orNull(target.client.create(path, ""), "nodeExists");
@@ -249,7 +252,14 @@ export class MirrorRun {
     await copier.settled();
     await copier.finish();
     reader.postponed = null;
+    // It may have got children meanwhile, and a copy from another process.
+    copier.markRecursive(lastLeaf);
     copier.add(lastLeaf);
+  }
+
+  async #checkRoom(parts: CopierParts): Promise<string | null> {
+    if (!this.#options.isOnce && this.#status.progress().caughtUpMs !== null) return null;
+    return this.#room ? this.#room.lastLeaf : checkRoom(this.#sides.source, parts);
   }
 
   /**

@@ -31,10 +31,12 @@ export interface NewParent {
   readonly acl: readonly Acl[] | undefined;
 }
 
+type Receipts = Pick<StoredState, "readReceipt">;
+
 export class PairReader {
   readonly #target: Target;
   readonly #sides: Sides;
-  readonly #state: StoredState;
+  readonly #state: Receipts;
   readonly #options: MirrorOptions;
   readonly #status: MirrorStatus;
   /** The ends of the latest visits that have large values. */
@@ -46,7 +48,7 @@ export class PairReader {
 
   constructor(
     sides: { readonly source: Side; readonly target: Target },
-    state: StoredState,
+    state: Receipts,
     options: MirrorOptions,
     status: MirrorStatus,
   ) {

@@ -10,8 +10,16 @@ import type { Side, Sides } from "./mirror-options.ts";
 import { STATES_PATH, type Origin } from "./state-format.ts";
 import { StoredState, ensureStatesPath, targetOf } from "./stored-state.ts";
 
-/** @throws MirrorError `usage` for an overlap; `state` for a lack of permission. */
-export async function prepareTarget(sides: Sides, origin: Origin): Promise<StoredState> {
+/**
+ * @param checkNew may refuse a mirror that has no state yet. A refused one must leave none, which
+ *     would keep others from its target.
+ * @throws MirrorError `usage` for an overlap; `state` for a lack of permission.
+ */
+export async function prepareTarget(
+  sides: Sides,
+  origin: Origin,
+  checkNew: () => Promise<void>,
+): Promise<StoredState> {
   const { source, target } = sides;
   await ensureStatesPath(target.client).catch((error: unknown) => {
     if (!hasCode(error, "noAuth")) throw error;
@@ -29,6 +37,7 @@ export async function prepareTarget(sides: Sides, origin: Origin): Promise<Store
       throw new MirrorError("usage", `${what}: expected another ensemble, or a separate subtree`);
     }
     await refuseOtherMirrors(target);
+    if (!(await StoredState.exists(target))) await checkNew();
     const state = await StoredState.ensure(target, origin);
     // Another mirror may have begun at the same moment.
     await refuseOtherMirrors(target);
