@@ -270,6 +270,28 @@ test("without a feed, a one-time mirror sees a late ACL, and ignores what it doe
   expect(await west.acl("/app/deep")).toEqual(acl);
 });
 
+test("without a feed, a one-time mirror notices a write during its look at ephemerals", async () => {
+  const [east, west] = [await Site.at(feedless.connectString()), await Site.start()];
+  await east.create({ "/late/x": "0" });
+  await east.client.create("/late/member", "", { mode: "ephemeral" });
+  const { root, connect: connectSource } = east.end("/late");
+  const connectBusy = async (): Promise<EnsembleClient> => {
+    const client = await connectSource();
+    const [sync, exists] = [client.sync.bind(client), client.exists.bind(client)];
+    client.sync = async (...call) => {
+      await east.client.setData("/late/member", "alive");
+      return sync(...call);
+    };
+    client.exists = async (...call) => {
+      if (call[0] === "/late/member") await east.client.setData("/late/x", "0");
+      return exists(...call);
+    };
+    return client;
+  };
+  const run = mirrorOnce(east, west, { source: { root, connect: connectBusy } });
+  await expect(run).rejects.toThrow("keeps changing");
+});
+
 test("only a client that may read a znode learns its type", async () => {
   const address = ensemble.connectString();
   const [owner, other] = [await open(address, "a:b"), await open(address)];

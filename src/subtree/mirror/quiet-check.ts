@@ -54,7 +54,10 @@ export class QuietCheck {
       const before = writeCount();
       await new Scan(this.#parts, this.#copier, "both").run();
       await catchUp();
-      const isQuiet = (await this.#areEphemeral(seen.written)) && !seen.hasOthers;
+      const written = [...seen.written];
+      const areEphemeral = await this.#areEphemeral(written);
+      // Further events may have come during that look.
+      const isQuiet = areEphemeral && seen.written.size === written.length && !seen.hasOthers;
       if (isQuiet && writeCount() === before) return true;
     }
     return false;
