@@ -422,6 +422,22 @@ describe("a mirror's cost", () => {
     expect(mirror.transactions).toBeLessThanOrEqual(2 * copy.transactions);
   });
 
+  test("its first copy reads on while a transaction is in flight", async () => {
+    const [source, target] = [await Server.start(), await Server.start()];
+    await fill(source.admin, "/app", 1500);
+    const second = Promise.withResolvers<undefined>();
+    let sentCount = 0;
+    const intercept: Intercept = async (writes, send) => {
+      const sent = send();
+      if (!writes.some(({ path }) => path.startsWith("/app"))) return sent;
+      if (++sentCount === 2) second.resolve(undefined);
+      await second.promise;
+      return sent;
+    };
+    await TOOLS.mirror({ source, target, root: "/app", user: null, intercept });
+    expect(await target.admin.countDescendants("/app")).toBe(1500);
+  });
+
   test.each([
     { without: "neither", reads: [] },
     { without: "target", reads: ["target"] },

@@ -33,6 +33,8 @@ export class Scan {
   readonly #scope: ScanScope;
   #creates: PathStep[] = [];
   #bytes = 0;
+  /** The latest transaction, which is in flight while the scan reads on. */
+  #sending = Promise.resolve();
   /** Whether an open ACL may be inherited against the user's wish, which a visit corrects. */
   #mayInherit = false;
 
@@ -54,6 +56,8 @@ export class Scan {
       await this.#copier.settled();
     }
     await this.#flush();
+    await this.#sending;
+    ending.signal.throwIfAborted();
   }
 
   async #visit({ parent, name }: Place): Promise<Place[]> {
@@ -124,11 +128,17 @@ export class Scan {
     await sent;
   }
 
-  /** Sends at once, so that parents stay ahead of their children. */
+  /** Sends at once, so that parents stay ahead of their children. Awaits the one before. */
   async #flush(): Promise<void> {
-    const { writer, status, target } = this.#parts;
-    const steps = this.#creates;
+    const { ending } = this.#parts;
+    const previous = this.#sending;
+    this.#sending = this.#send(this.#creates).catch((error: unknown) => ending.abort(error));
     [this.#creates, this.#bytes] = [[], 0];
+    await previous;
+  }
+
+  async #send(steps: readonly PathStep[]): Promise<void> {
+    const { writer, status, target } = this.#parts;
     if (steps.length === 0) return;
     try {
       await writer.executeAll(steps);
