@@ -7,7 +7,14 @@
  *
  * Invariant: a session is in exactly the bucket of its deadline, or in none if it is closing.
  */
-import { assert, groupInSteps, listInSteps, sortInSteps, type Steps } from "../base/index.ts";
+import {
+  SessionMap,
+  assert,
+  groupInSteps,
+  listInSteps,
+  sortInSteps,
+  type Steps,
+} from "../base/index.ts";
 import { ErrorCode } from "../wire/index.ts";
 
 /** Id of the server that the client is connected to, and that may send requests for the session. */
@@ -25,12 +32,10 @@ interface Session {
 /** Deadlines and owners of sessions. */
 export class SessionTracker {
   readonly #tickMs: number;
-  readonly #sessions = new Map<bigint, Session>();
+  readonly #sessions = new SessionMap<Session>();
   readonly #buckets = new Map<number, Set<bigint>>();
   /** Goes through a bucket that is due. A new iterator would skip all that were deleted again. */
   #overdue: Iterator<bigint, undefined> | undefined;
-  /** Writes often come in a row from one session, and a `Map` is slow to hash a bigint. */
-  #lastChecked: Session | undefined;
 
   /** @param tickMs granularity of expiry in milliseconds, above 0. */
   constructor(tickMs: number) {
@@ -81,7 +86,6 @@ export class SessionTracker {
     if (session === undefined) return;
     this.#leave(id, session.deadlineMs);
     this.#sessions.delete(id);
-    this.#lastChecked = undefined;
   }
 
   has(id: bigint): boolean {
@@ -110,9 +114,7 @@ export class SessionTracker {
    * `sessionMoved`. A session without an owner is assigned to the first server that asks.
    */
   check(id: bigint, owner: SessionOwner): ErrorCode {
-    const last = this.#lastChecked;
-    const session = last !== undefined && last.id === id ? last : this.#sessions.get(id);
-    this.#lastChecked = session;
+    const session = this.#sessions.get(id);
     if (session === undefined || session.closing) return ErrorCode.sessionExpired;
     session.owner ??= owner;
     return session.owner === owner ? ErrorCode.ok : ErrorCode.sessionMoved;

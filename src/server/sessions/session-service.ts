@@ -5,7 +5,7 @@
  * submits createSession and closeSession through its host, and is called when they are applied. It
  * opens and ends local sessions alone, and makes them global when they need it.
  */
-import type { Clock, Logger } from "../../base/index.ts";
+import { SessionMap, type Clock, type Logger } from "../../base/index.ts";
 import type { SessionOwner } from "../../tree/index.ts";
 import {
   ErrorCode,
@@ -96,7 +96,7 @@ export class SessionService {
   readonly #clock: SessionClock;
   readonly #local: LocalSessions;
   /** Connections that serve a session, by session id. */
-  readonly #serving = new Map<bigint, ClientConnection>();
+  readonly #serving = new SessionMap<ClientConnection>();
   /** Connections that wait for their new session. */
   readonly #opening = new Map<bigint, ClientConnection>();
   /** Connections that wait for the leader's answer about their session, one per question. */

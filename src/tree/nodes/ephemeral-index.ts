@@ -3,6 +3,7 @@
  * session, and the paths of containers and TTL nodes, which the leader checks from time to time.
  * The tree updates the index whenever it adds or removes a node.
  */
+import { SessionMap } from "../../base/index.ts";
 import { isClientsOwn } from "../access/tenant-acls.ts";
 import { EPHEMERAL_HEAP_BYTES, ownedFootprint, pathHeapBytes } from "./footprint.ts";
 import { NodeKind, nodeKind } from "./node-kind.ts";
@@ -23,7 +24,7 @@ interface OwnedNodes {
 
 /** Indexes ephemeral, container and TTL nodes. */
 export class EphemeralIndex {
-  readonly #bySession = new Map<bigint, OwnedNodes>();
+  readonly #bySession = new SessionMap<OwnedNodes>();
   readonly #reapable = new Set<string>();
   readonly #reads353: boolean;
   #count = 0;

@@ -5,6 +5,7 @@
  * succession and inside a multi. A request that exceeds a soft limit of a quota is only reported. A
  * request that exceeds a hard limit also fails, if quotas are enforced.
  */
+import { SessionMap } from "../../base/index.ts";
 import type { Acl } from "../../wire/index.ts";
 import type { DataTree } from "../data-tree.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
@@ -53,7 +54,7 @@ export class Limits {
   readonly #tree: DataTree;
   readonly #options: LimitOptions;
   readonly #inQuotas = new PendingSums<string>();
-  readonly #ofSessions = new PendingSums<bigint>();
+  readonly #ofSessions = new PendingSums<bigint>(new SessionMap());
   readonly #ofTenants = new PendingSums<string>();
   readonly #tenants: TenantRules | undefined;
 
@@ -89,6 +90,11 @@ export class Limits {
   /** Whether a node's data may grow by `bytes`, which may be negative. */
   allowsGrowth(path: PathKey, bytes: number): boolean {
     return this.#allows(path, 0, bytes);
+  }
+
+  /** Whether a pending change creates or deletes an ephemeral node of the session. */
+  changesNodesOf(sessionId: bigint): boolean {
+    return this.#ofSessions.has(sessionId);
   }
 
   /** Counts a node that will be created. */

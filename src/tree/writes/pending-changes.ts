@@ -24,8 +24,6 @@ export class PendingChanges {
   readonly #table: NodeTable;
   readonly #records = new PendingRecords();
   readonly #creations = new PendingCreations(this.#records);
-  /** For each owner of a node that is not created yet: the newest such zxid, oldest first. */
-  readonly #newOwners = new Map<bigint, bigint>();
   readonly #digest = new TreeDigest();
   readonly #root = new PathKey().setText("/");
   readonly #parentPath = new PathKey();
@@ -89,10 +87,6 @@ export class PendingChanges {
     const deletedRow = this.#records.find(hash, path)?.row ?? NO_ROW;
     const created = this.#records.push(path, hash, deletedRow, stamp.zxid);
     created.setNew(owner, stamp);
-    if (owner !== 0n) {
-      this.#newOwners.delete(owner);
-      this.#newOwners.set(owner, stamp.zxid);
-    }
     created.childCount = 0;
     created.dataLength = dataLengthOf(data);
     created.pathCrc = path.checksum();
@@ -131,11 +125,15 @@ export class PendingChanges {
     this.#refreshDigest(changed);
   }
 
-  /** Returns the paths of the nodes that a session will own. */
-  ephemeralsOf(sessionId: bigint): string[] {
+  /**
+   * Returns the paths of the nodes that a session will own.
+   *
+   * @param mayGainNodes false if no pending change creates one, which saves a search.
+   */
+  ephemeralsOf(sessionId: bigint, mayGainNodes: boolean): string[] {
     const isOwned = (path: string): boolean => this.#at(path)?.ephemeralOwner === sessionId;
     const present = this.#tree.ephemeralsOf(sessionId).filter(isOwned);
-    if (!this.#newOwners.has(sessionId)) return present;
+    if (!mayGainNodes) return present;
     const created = Array.from(this.#creations.of(sessionId)).filter(isOwned);
     return Array.from(new Set(present.concat(this.#inQueueOrder(created))));
   }
@@ -165,11 +163,6 @@ export class PendingChanges {
   applied(zxid: bigint): void {
     this.#records.dropUpTo(zxid);
     if (this.#records.count === 0) this.#creations.clear();
-    if (this.#newOwners.size === 0) return;
-    for (const [owner, newest] of this.#newOwners) {
-      if (newest > zxid) return;
-      this.#newOwners.delete(owner);
-    }
   }
 
   /** Starts a transaction whose changes `rollBack` can undo. */

@@ -28,13 +28,23 @@ const nothing: Amount = { count: 0, bytes: 0 };
 const DEAD_ENTRIES_MIN = 1024;
 
 export class PendingSums<Key> {
-  readonly #sums = new Map<Key, Sum<Key>>();
+  readonly #sums: Map<Key, Sum<Key>>;
   #entries: Entry<Key>[] = [];
   #head = 0;
+
+  /** @param sums an empty map that suits the keys. */
+  constructor(sums = new Map<Key, Sum<Key>>()) {
+    this.#sums = sums;
+  }
 
   /** Returns the pending amount for `key`. */
   of(key: Key): Amount {
     return this.#sums.get(key) ?? nothing;
+  }
+
+  /** Whether `key` has entries, even if their sum is 0. */
+  has(key: Key): boolean {
+    return this.#sums.has(key);
   }
 
   add(zxid: bigint, key: Key, { count, bytes }: Amount): void {

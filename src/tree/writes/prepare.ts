@@ -198,7 +198,7 @@ export class Preparer {
 
   #closeSession({ sessionId, zxid }: PrepareRequest): number {
     const nodes = this.#nodes;
-    const paths = nodes.changes.ephemeralsOf(sessionId);
+    const paths = nodes.changes.ephemeralsOf(sessionId, nodes.limits.changesNodesOf(sessionId));
     for (const path of paths) nodes.removeUnchecked(path, zxid);
     nodes.output.closeSession(this.#listsClosedNodes ? paths : null);
     return ErrorCode.ok;

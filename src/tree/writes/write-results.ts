@@ -2,6 +2,7 @@
  * The results of keyed sessions' recent writes, for clients that have lost the replies. Every tree
  * derives them from the transactions that it applies, also from the log after a restart.
  */
+import { SessionMap } from "../../base/index.ts";
 import { ErrorCode, LastXid, type TxnView } from "../../wire/index.ts";
 import { TxnReply } from "./txn-reply.ts";
 
@@ -39,7 +40,7 @@ export class WriteResults {
   knownAfterZxid = 0n;
   /** Results up to this zxid may be wrong, because a fuzzy snapshot held later changes. */
   exactAfterZxid = 0n;
-  readonly #sessions = new Map<bigint, SessionResults>();
+  readonly #sessions = new SessionMap<SessionResults>();
   readonly #reply = new TxnReply();
   #bytes = 0;
   #recordedBytes = 0;
