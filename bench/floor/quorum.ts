@@ -63,7 +63,11 @@ export class Quorum {
         const kind = bytes.readInt32BE(start);
         if (kind === ACK) link.ackedCount = bytes.readInt32BE(start + 4);
         else if (kind === COMMIT) this.#commit(bytes.readInt32BE(start + 4));
-        else this.#propose(kind, bytes.subarray(start + 4, end));
+        else {
+          const frames = bytes.subarray(start + 4, end);
+          // The splitter reuses the buffer in which it has joined a frame.
+          this.#propose(kind, bytes === chunk ? frames : Buffer.from(frames));
+        }
       });
     });
   }
