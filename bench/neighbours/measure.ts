@@ -1,4 +1,5 @@
 /** Measures one neighbour on three new servers of one side. */
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -41,6 +42,8 @@ const QUIET_FRAMES = [encodeGetData(1, "/bank"), encodeSetData(1, "/bank", VALUE
 type Sides = Readonly<Record<Team, Side>>;
 
 export async function measure(trial: Trial): Promise<Outcome> {
+  // The gigabytes that an earlier trial has written and deleted would stall this one's fsyncs.
+  execFileSync("sync");
   const folder = mkdtempSync(path.join(trial.folder, "trial-"));
   const worker = new Worker(new URL("./noisy-thread.ts", import.meta.url));
   const started: Side[] = [];
