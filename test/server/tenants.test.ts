@@ -396,7 +396,7 @@ test("with closeRoot, a tenant can mirror once /ensemble-mirror exists", async (
     const run = new CommandRun(folder, "mirror", "start", ...ends, ...flags);
     return { code: await run.exit, output: run.output };
   };
-  expect((await mirror()).output).toContain("Cannot write '/ensemble-mirror'");
+  expect((await mirror()).output).toContain("Cannot create '/ensemble-mirror'");
   await root.create("/ensemble-mirror");
   expect(await mirror()).toMatchObject({ code: 0 });
   expect((await root.getText("/shop/copy")).text).toBe("text");

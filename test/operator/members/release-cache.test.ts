@@ -18,6 +18,6 @@ test("a member is asked until it answers, and again when its pod has changed", a
     return [asked, Object.fromEntries(releases)];
   };
   expect(await read(["1", "1"], [[1, "0.6.0"]])).toEqual([[1, 2], { 1: "0.6.0" }]);
-  expect(await read(["1", "1"], [[2, "0.7.0"]])).toEqual([[2], { 1: "0.6.0", 2: "0.7.0" }]);
-  expect(await read(["2", "1"], [])).toEqual([[1], { 2: "0.7.0" }]);
+  expect(await read(["1", "1"], [[2, "9.0.0"]])).toEqual([[2], { 1: "0.6.0", 2: "9.0.0" }]);
+  expect(await read(["2", "1"], [])).toEqual([[1], { 2: "9.0.0" }]);
 });

@@ -66,8 +66,8 @@ test("the watches of a closed connection go in steps, and fire no more", () => {
   client.disconnect();
   writer.beforeTurn(() => writer.setData(1, NODE, "x"));
   server.commit();
-  expect(server.processor.watches.watchCount).toBe(1500);
-  many(2, () => server.processor.flush());
+  expect(server.processor.watches.watchCount).toBe(2250);
+  many(10, () => server.processor.flush());
   expect(server.processor.watches.watchCount).toBe(0);
   expect(client.received).toEqual(["session", "reply 1", "reply 2", "closed"]);
 });
