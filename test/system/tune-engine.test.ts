@@ -13,14 +13,15 @@ test.each([
 });
 
 test.each([
-  ["frequent full collections give a small heap more room", 100, 3, 4096, 300],
-  ["occasional ones do not", 100, 2, 4096, 100],
-  ["the room stays while they go on", 300, 1, 4096, 300],
-  ["it ends with them", 300, 0, 4096, 100],
-  ["there is none where memory is short", 0, 9, 280, 0],
-])("%s", (_, percent, fullCollections, limitMiB, next) => {
-  const heap = { usedBytes: 20 * 2 ** 20, limitBytes: limitMiB * 2 ** 20, fullCollections };
+  ["frequent full collections give a small heap more room", 100, 3, 300],
+  ["occasional ones do not", 100, 2, 100],
+  ["the room stays while they go on", 300, 1, 300],
+  ["it ends with them", 300, 0, 100],
+])("%s", (_, percent, fullCollections, next) => {
+  const heap = { usedBytes: 20 * 2 ** 20, limitBytes: 2 ** 32, fullCollections };
   expect(chooseGrowthPercent(percent, heap)).toBe(next);
+  // Where memory is short, V8 decides.
+  expect(chooseGrowthPercent(percent, { ...heap, limitBytes: 280 * 2 ** 20 })).toBe(0);
 });
 
 test.each([
