@@ -26,7 +26,7 @@ export class Schedule {
       throw badExpression(names.expression, expression);
     }
     // Five fields name no year, so the verdict is the same from any time on.
-    if (this.nextMs(0) !== Infinity) return;
+    if (this.#cron.nextRun(new Date(0)) !== null) return;
     const problem = `${names.expression} is '${expression}': this date never occurs`;
     throw new BackupError("usage", problem);
   }
