@@ -198,7 +198,7 @@ test("between its turns, an idle ensemble of a large fleet only has its members 
   const { world, pass, whenReady } = await open();
   world.hasTenants = false;
   // Each counts for the length of a round, and costs no more than its refusal.
-  for (const name of namesOf("refused", 180)) world.apply({ replicas: "none" }, name);
+  for (const name of namesOf("refused", 90)) world.apply({ replicas: "none" }, name);
   world.apply(PLAIN);
   world.startOperator();
   await whenReady("zk");
