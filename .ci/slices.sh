@@ -78,6 +78,8 @@ extended alerts "${vitest[@]}" test/compat/alerts/*.test.ts
 extended zookeeper-security ALONE "${vitest[@]}" test/compat/security/*.test.ts
 
 # Scripted simulations, and planted defects
+release full-size "${vitest[@]}" \
+  $(grep -rlE '(scaled|sampled|STRIDE|IS_FULL_SCALE).*/scale\.ts"' --include='*.test.ts' test)
 search sim-other-defects "${vitest[@]}" test/sim/{,archives/,operator/}mutations.test.ts
 search sim-mistakes-defects "${vitest[@]}" test/sim/mistakes/mutations.test.ts
 search sim-tenants-defects "${vitest[@]}" test/sim/tenants/mutations.test.ts
@@ -199,6 +201,7 @@ usual arm64 2m26s
 usual gitops 0m23s
 usual alerts 1m05s
 usual zookeeper-security 7m56s
+usual full-size not measured
 usual sim-other-defects 3m23s
 usual sim-mistakes-defects 4m43s
 usual sim-rare-faults 5m04s

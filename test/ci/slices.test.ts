@@ -36,13 +36,16 @@ test("each test file is in the gate or in a slice", () => {
   expect(unrun, "Add these files to a row of .ci/slices.sh").toEqual([]);
 });
 
-test("the gate runs at full size what npm test shortens", () => {
-  expect(gate).toContain(" .ci/slow-tests\n");
+test("the gate runs what npm test leaves out, and a release slice what both shorten", () => {
+  expect(gate).toContain(" .ci/slow-tests ");
   const having = (pattern: RegExp): string[] =>
     globSync("test/**/*.ts").filter((file) => pattern.test(readFileSync(file, "utf8")));
   const quick = ["unit", "sim", "smoke"].flatMap(listSuite);
   expect(having(/\/scale\.ts"/u).filter((file) => !quick.includes(file))).toEqual([]);
   expect(having(/tags: \[?"slow"/u)).toEqual(["test/support/scale.ts"]);
+  const shortened = having(/import (?!\{ SLOW \})[^;]*\/scale\.ts"/u);
+  const fullSize = rows.find(([group, name]) => group === "release" && name === "full-size");
+  expect(fullSize).toEqual(expect.arrayContaining(shortened));
 });
 
 test("each test file is in exactly one suite", () => {

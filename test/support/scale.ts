@@ -1,6 +1,6 @@
 /**
  * What keeps `npm test` short: the tag `slow`, and ENSEMBLE_SCALE_PERCENT. `.ci/slow-tests` finds
- * the test files that import this module, and runs them at full size. So no rig may import it.
+ * the test files that import this module, and runs their slow tests too. So no rig may import it.
  */
 import { numberIn } from "./number-in.ts";
 
