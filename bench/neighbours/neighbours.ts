@@ -165,11 +165,6 @@ export const NEIGHBOURS: Readonly<Record<string, Neighbour>> = {
     prepare: creates(SMALL),
     run: pipelines({ frame: encodeSetData(1, "/shop/a", SMALL), depth: 1000 }),
   },
-  "large-writes": {
-    title: "pipelines 1 MB writes",
-    prepare: creates(LARGE),
-    run: pipelines({ frame: encodeSetData(1, "/shop/a", LARGE), depth: 32 }),
-  },
   "large-reads": {
     title: "pipelines 1 MB reads",
     prepare: creates(LARGE),
@@ -214,5 +209,11 @@ export const NEIGHBOURS: Readonly<Record<string, Neighbour>> = {
     run: repeats((port) =>
       withSessions(port, 300, (session) => session.succeedAll(1, () => COUNT).then(() => 1)),
     ),
+  },
+  // Last, because a disk can stay slow for a minute after its gigabytes.
+  "large-writes": {
+    title: "pipelines 1 MB writes",
+    prepare: creates(LARGE),
+    run: pipelines({ frame: encodeSetData(1, "/shop/a", LARGE), depth: 32 }),
   },
 };
