@@ -49,7 +49,7 @@ export const MULTI_HEADER_BYTES = 9;
 export const SEQUENTIAL = 2;
 export const EPHEMERAL_SEQUENTIAL = 3;
 
-const FRAME_BYTES_MAX = 16 * 1024 * 1024;
+const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 const PASSWORD_BYTES = 16;
 const PERMISSIONS_ALL = 31;
 

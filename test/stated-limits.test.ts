@@ -12,6 +12,7 @@ const SOURCES: Readonly<Record<string, readonly (string | number)[]>> = {
   "an ACL,": ["tree/access/acl EXPANDED_ENTRIES_MAX"],
   "a `uri`": ["tree/access/workload-ids LENGTH_MAX"],
   "the paths of a recursive": ["tree/writes/keeper-prepare REMOVAL_BYTES_MAX"],
+  "the znodes that a request": ["tree/reads/reply-budget SEARCHED_NODES_MAX"],
   "the value of a quota": ["tree/quota-values QUOTA_BYTES_MAX"],
   "a new membership": [
     "tree/writes/next-config CONFIG_BYTES_MAX",

@@ -3,7 +3,7 @@
  * server can apply these.
  */
 import { describe, expect, test } from "vitest";
-import { ReadService, WatchTable } from "../../src/tree/index.ts";
+import { ReadService, WatchTable, type ReplyRest } from "../../src/tree/index.ts";
 import { ErrorCode, JuteReader, JuteWriter, KeeperOpCode, OpCode } from "../../src/wire/index.ts";
 import { isReadOp, isWriteOp, type Acl, type MultiTxn } from "../../src/wire/index.ts";
 import { LeaderRig, createBody, deleteBody } from "./support/leader-rig.ts";
@@ -201,6 +201,40 @@ describe("Reads", () => {
     const rest = body.readRest();
     expect(rest.length).toBe(68 + 4 + 68 + 4 + 5);
     expect(rest.subarray(-5).toString()).toBe("\0\0\0\u00011");
+  });
+
+  test.each([
+    [KeeperOpCode.filteredList, [], 0],
+    [KeeperOpCode.filteredListWithStatsAndData, [0, 0], 8],
+  ])("list all names of a wide node in pieces, with operation %i", (type, flags, zeros) => {
+    const rig = keeperRig();
+    const expected = Array.from({ length: 300 }, (_, index) => String(index).padEnd(1000, "x"));
+    rig.run(OpCode.create, createBody("/p"));
+    for (const name of expected) rig.run(OpCode.create, createBody(`/p/${name}`));
+    const reads = new ReadService(rig.tree, new WatchTable(), { skipAcl: false, clickHouse: true });
+    const writer = new JuteWriter();
+    const context = { sessionId: 1n, authInfo: [], watcher: { process() {} }, replyRest: null };
+    expect(reads.serve(type, new JuteReader(list("/p", 0, 0, ...flags)), writer, context)).toBe(ok);
+    expect(writer.length).toBe(4);
+    rig.run(OpCode.delete, deleteBody(`/p/${expected.at(-1)}`));
+    const rest = context.replyRest as unknown as ReplyRest;
+    for (let piece = rest.next(); piece !== null; piece = rest.next()) writer.writeRaw(piece);
+    const body = new JuteReader(writer.takeCopy());
+    expect(names(body).sort()).toEqual(expected.sort());
+    const ending = body.readRest();
+    expect(ending.readInt32BE(56)).toBe(300);
+    expect(ending.subarray(68)).toEqual(Buffer.alloc(zeros));
+  });
+
+  test.each([
+    ["/", 0, []],
+    ["/", 2, ["/zookeeper", "/p"]],
+    ["/p", 2, ["/p/lasting", "/p/passing"]],
+    ["/keeper", 1, ["/keeper/api_version"]],
+  ])("list the paths below %s, up to %i", (path, count, expected) => {
+    const request = list(path, 0, 0, 0, count);
+    const { body } = serve(rigWithChildren(), KeeperOpCode.listRecursive, request);
+    expect(names(body)).toEqual(expected);
   });
 
   test("do not reveal children that the client may not read", () => {

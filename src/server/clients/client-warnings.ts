@@ -28,7 +28,7 @@ export function warnOfLongRequest(
 }
 
 const refusals: Readonly<Record<OutputRefusal, string>> = {
-  reply: "Read refused: the response would exceed ensemble.replyMaxInBytes",
+  reply: "Read refused: the response would exceed ensemble.replyMaxInBytes or the search limit",
   backlog: "Read refused: client output buffers are full",
   events: "Closing client connection: its output buffer is full",
 };

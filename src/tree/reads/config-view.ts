@@ -7,8 +7,9 @@ export interface ConfigView {
   data(stored: Buffer): Buffer;
 }
 
-/** Returns a node as the client with this view sees it. */
-export function seenThrough(view: ConfigView, node: ZNode): ZNode {
+/** Returns a node as a client sees it, with its view if it has one. */
+export function seenThrough(view: ConfigView | undefined, node: ZNode): ZNode {
+  if (view === undefined) return node;
   const stored = node.path === CONFIG_PATH ? node.data : null;
   return stored === null ? node : new ShownNode(node, view.data(stored));
 }

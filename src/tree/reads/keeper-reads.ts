@@ -9,14 +9,12 @@ import {
   KeeperOpCode,
   ListType,
   Perms,
-  baseName,
 } from "../../wire/index.ts";
 import type { JuteReader, JuteWriter } from "../../wire/index.ts";
 import { OPEN_ACL_INDEX } from "../access/acl-table.ts";
-import { stringBytes } from "../writes/txn-size.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
 import { NodeTable } from "../nodes/node-table.ts";
-import { writeNodeStat, type ZNode } from "../nodes/znode.ts";
+import { ZNode, writeNodeStat } from "../nodes/znode.ts";
 import { seenThrough, type ConfigView } from "./config-view.ts";
 import type { ReplyBudget } from "./reply-budget.ts";
 
@@ -75,6 +73,9 @@ export function keeperNodes(options: KeeperOptions): NodeTable {
   return table;
 }
 
+/** Appends what follows the names in the listing of a node. */
+export type WriteEnding = (writer: JuteWriter, node: ZNode) => void;
+
 /** The parts of the server that the reads use. */
 export interface KeeperReading {
   readonly room: ReplyBudget;
@@ -85,6 +86,8 @@ export interface KeeperReading {
   mayRead(node: ZNode, perms: number): boolean;
   /** Sets a watch on the children of an existing node; false if the client has too many. */
   watchChildren(path: string): boolean;
+  /** Appends the names of all children, as for `getChildren`, and then the ending. */
+  writeChildren(node: ZNode, writer: JuteWriter, writeEnding: WriteEnding): void;
 }
 
 /** Decodes the body of a read and appends its reply; returns the error code. */
@@ -104,29 +107,54 @@ export function serveKeeperRead(
   const node = reading.nodeAt(path);
   if (node === undefined) return ErrorCode.noNode;
   if (!reading.mayRead(node, Perms.read)) return ErrorCode.noAuth;
-  const children = searchChildren(node, reading);
-  // Details about the children are only for clients that may read all of them.
   const isRevealing = withStats || withData || listType !== ListType.all;
-  if (isRevealing && !children.every((child) => reading.mayRead(child, Perms.read))) {
-    return ErrorCode.noAuth;
+  if (!isRevealing) {
+    if (watch && !reading.watchChildren(path)) return ErrorCode.quotaExceeded;
+    reading.writeChildren(node, writer, isDetailed ? writeStatWithoutDetails : writeNodeStat);
+    reading.listed(path, node.table.listings.bytesOf(node.row));
+    return ErrorCode.ok;
   }
-  const listed = children.filter((child) => isListed(child, listType));
-  const names = listed.map((child) => baseName(child.path));
-  let bytes = withStats ? listed.length * STAT_BYTES : 0;
-  for (const name of names) bytes += stringBytes(name);
-  if (withData) for (const child of listed) bytes += LENGTH_BYTES + child.dataLength;
+  const found = searchChildren(node, { listType, withData }, reading);
+  // Details about the children are only for clients that may read all of them.
+  if (found === null) return ErrorCode.noAuth;
+  const bytes = found.bytes + (withStats ? found.rows.length * STAT_BYTES : 0);
   reading.room.need(bytes);
   if (watch && !reading.watchChildren(path)) return ErrorCode.quotaExceeded;
   reading.listed(path, bytes);
-  writer.writeInt(listed.length);
-  for (const name of names) writer.writeString(name);
+  const { table } = node;
+  const skipBytes = table.memory.pathBytesOf(node.row) + 1;
+  const shown = (row: number): ZNode => seenThrough(reading.view, new ZNode(table, row));
+  writeList(writer, found.rows, (row) => table.memory.writeName(row, skipBytes, writer));
   writeNodeStat(writer, node);
   if (!isDetailed) return ErrorCode.ok;
-  writer.writeInt(withStats ? listed.length : 0);
-  if (withStats) for (const child of listed) writeNodeStat(writer, child);
-  writer.writeInt(withData ? listed.length : 0);
-  if (withData) for (const child of listed) child.writeData(writer);
+  writeList(writer, withStats ? found.rows : [], (row) => writeNodeStat(writer, shown(row)));
+  writeList(writer, withData ? found.rows : [], (row) => shown(row).writeData(writer));
   return ErrorCode.ok;
+}
+
+/**
+ * Returns the rows of the listed children, with the bytes of their names and wanted data; null if
+ * the client may not read some child. Keeping an object or a name for each would take far longer.
+ */
+function searchChildren(
+  node: ZNode,
+  { listType, withData }: { readonly listType: number; readonly withData: boolean },
+  reading: KeeperReading,
+): { readonly rows: readonly number[]; readonly bytes: number } | null {
+  reading.room.search(node.childCount);
+  const { memory } = node.table;
+  const skipBytes = memory.pathBytesOf(node.row) + 1;
+  const isReadable = readabilityFor(reading);
+  const rows: number[] = [];
+  let bytes = 0;
+  for (const child of node.eachChild()) {
+    if (!isReadable(child)) return null;
+    if (!isListed(child, listType)) continue;
+    rows.push(child.row);
+    bytes += LENGTH_BYTES + memory.pathBytesOf(child.row) - skipBytes;
+    if (withData) bytes += LENGTH_BYTES + seenThrough(reading.view, child).dataLength;
+  }
+  return { rows, bytes };
 }
 
 /** Appends the paths below a node, level by level, up to the number that the client asks for. */
@@ -136,31 +164,53 @@ function listRecursive(reader: JuteReader, writer: JuteWriter, reading: KeeperRe
   const start = reading.nodeAt(root);
   if (start === undefined) return ErrorCode.noNode;
   if (!reading.mayRead(start, Perms.read)) return ErrorCode.noAuth;
-  const found = [root];
+  const { table } = start;
+  const isReadable = readabilityFor(reading);
+  const rows = [start.row];
   let bytes = 0;
-  for (let at = 0; at < found.length && found.length <= pathsMax; at++) {
-    const path = found[at]!;
-    const node = reading.nodeAt(path);
-    if (node === undefined) continue;
-    for (const child of searchChildren(node, reading)) {
-      if (found.length > pathsMax) break;
-      if (!reading.mayRead(child, Perms.read)) continue;
-      const childPath = child.path;
-      bytes += stringBytes(childPath);
-      reading.room.need(bytes);
-      found.push(childPath);
+  for (const row of rows) {
+    if (rows.length > pathsMax) break;
+    for (const child of new ZNode(table, row).eachChild()) {
+      if (rows.length > pathsMax) break;
+      reading.room.search(1);
+      if (!isReadable(child)) continue;
+      bytes += LENGTH_BYTES + table.memory.pathBytesOf(child.row);
+      rows.push(child.row);
     }
+    reading.room.need(bytes);
   }
   reading.listed(root, bytes);
-  writer.writeInt(found.length - 1);
-  for (let at = 1; at < found.length; at++) writer.writeString(found[at]!);
+  writeList(writer, rows.slice(1), (row) => table.memory.writeName(row, 0, writer));
   return ErrorCode.ok;
 }
 
-function searchChildren(node: ZNode, reading: KeeperReading): ZNode[] {
-  reading.room.search(node.childCount);
-  const { view } = reading;
-  return view ? node.children.map((child) => seenThrough(view, child)) : node.children;
+/** Returns a test of whether the client may read a node, which checks each ACL only once. */
+function readabilityFor(reading: KeeperReading): (node: ZNode) => boolean {
+  const verdicts = new Map<number, boolean>();
+  return (child) => {
+    let verdict = verdicts.get(child.aclIndex);
+    if (verdict === undefined) {
+      verdict = reading.mayRead(child, Perms.read);
+      verdicts.set(child.aclIndex, verdict);
+    }
+    return verdict;
+  };
+}
+
+function writeList(
+  writer: JuteWriter,
+  rows: readonly number[],
+  write: (row: number) => void,
+): void {
+  writer.writeInt(rows.length);
+  for (const row of rows) write(row);
+}
+
+/** Appends a node's stat, and the empty lists of its children's stats and data. */
+function writeStatWithoutDetails(writer: JuteWriter, node: ZNode): void {
+  writeNodeStat(writer, node);
+  writer.writeInt(0);
+  writer.writeInt(0);
 }
 
 function isListed(child: ZNode, listType: number): boolean {

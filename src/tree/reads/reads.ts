@@ -27,7 +27,8 @@ import type { NodeTable } from "../nodes/node-table.ts";
 import { PathKey } from "../nodes/path-key.ts";
 import { writeNodeStat, type ZNode } from "../nodes/znode.ts";
 import { seenThrough, type ConfigView } from "./config-view.ts";
-import { keeperNodes, serveKeeperRead, type KeeperOptions } from "./keeper-reads.ts";
+import { keeperNodes, serveKeeperRead } from "./keeper-reads.ts";
+import type { KeeperOptions, WriteEnding } from "./keeper-reads.ts";
 import type { ReplyRest } from "./listings.ts";
 import { ReplySizeEstimator, ReplyBudget } from "./reply-budget.ts";
 import { TenantQuotas } from "./tenant-quotas.ts";
@@ -204,7 +205,7 @@ export class ReadService {
 
   #nodeAt(path: PathKey, { view }: Reading): ZNode | undefined {
     const node = this.#tree.table.find(path) ?? this.#keeperNodes?.find(path);
-    return view === undefined ? node : node && seenThrough(view, node);
+    return node && seenThrough(view, node);
   }
 
   #getData(reader: JuteReader, writer: JuteWriter, context: Reading): number {
@@ -258,19 +259,8 @@ export class ReadService {
     if (!this.#mayRead(node, Perms.read, context.authInfo)) return ErrorCode.noAuth;
     if (watch && !this.#watch(path.text, WatcherType.children, context))
       return ErrorCode.quotaExceeded;
-    writer.writeInt(node.childCount);
-    const { listings } = node.table;
-    const bytes = listings.bytesOf(node.row);
-    context.room?.need(bytes);
-    this.#namespaces?.read(path, bytes - 4 * node.childCount);
-    if (context.replyRest === null && listings.isLong(node.row)) {
-      const ending = new JuteWriter();
-      if (withStat) writeNodeStat(ending, node);
-      context.replyRest = listings.open(node.row, ending.takeCopy());
-    } else {
-      listings.write(node.row, writer);
-      if (withStat) writeNodeStat(writer, node);
-    }
+    writeChildren(node, writer, context, withStat ? writeNodeStat : undefined);
+    this.#namespaces?.read(path, node.table.listings.bytesOf(node.row) - 4 * node.childCount);
     return ErrorCode.ok;
   }
 
@@ -290,7 +280,7 @@ export class ReadService {
     const isAdmin = this.#mayRead(node, Perms.admin, context.writeIds ?? authInfo);
     const acl = this.#tree.aclOf(node);
     writeAcl(writer, isAdmin ? acl : withoutHashes(acl));
-    const seen = context.view ? seenThrough(context.view, node) : node;
+    const seen = seenThrough(context.view, node);
     const owner = asked === path ? seen.visibleOwner : seen.storedOwner;
     seen.writeStat(writer, owner, seen.dataLength, seen.childCount);
     return ErrorCode.ok;
@@ -360,6 +350,7 @@ export class ReadService {
       listed: (path, bytes) => this.#namespaces?.read(this.#path.setText(path), bytes),
       mayRead: (node, perms) => this.#mayRead(node, perms, context.authInfo),
       watchChildren: (path) => this.#watch(path, WatcherType.children, context),
+      writeChildren: (node, out, writeEnding) => writeChildren(node, out, context, writeEnding),
     });
   }
 
@@ -409,6 +400,26 @@ export class ReadService {
     // The body is an ErrorResponse.
     writer.writeInt(ErrorCode.ok);
     return ErrorCode.ok;
+  }
+}
+
+/** Appends the names of a node's children. A long list goes in pieces, if the caller allows. */
+function writeChildren(
+  node: ZNode,
+  writer: JuteWriter,
+  context: Reading,
+  writeEnding?: WriteEnding,
+): void {
+  const { listings } = node.table;
+  writer.writeInt(node.childCount);
+  context.room?.need(listings.bytesOf(node.row));
+  if (context.replyRest === null && listings.isLong(node.row)) {
+    const ending = new JuteWriter();
+    writeEnding?.(ending, node);
+    context.replyRest = listings.open(node.row, ending.takeCopy());
+  } else {
+    listings.write(node.row, writer);
+    writeEnding?.(writer, node);
   }
 }
 

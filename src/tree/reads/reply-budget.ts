@@ -9,14 +9,18 @@ import type { DataTree } from "../data-tree.ts";
 import { PathKey } from "../nodes/path-key.ts";
 import { idBytes } from "../writes/txn-size.ts";
 
-/** A reply would be longer than its limit. */
+/** A search is not split into turns, and must end well within an election timeout. */
+const SEARCHED_NODES_MAX = 1_000_000;
+
+/** A reply would be longer than its limit, or need too long a search. */
 export class ReplyLimitError extends Error {}
 
-/** The remaining byte budget of one reply. */
+/** The bytes that one reply may still take, and the nodes that may be searched for it. */
 export class ReplyBudget {
   readonly #writer: JuteWriter;
   /** The writer length at which the budget is exhausted. */
-  #end: number;
+  readonly #end: number;
+  #searchedCount = 0;
 
   constructor(writer: JuteWriter, bytesMax = Infinity) {
     this.#writer = writer;
@@ -28,10 +32,10 @@ export class ReplyBudget {
     if (this.#writer.length + bytes > this.#end) throw new ReplyLimitError();
   }
 
-  /** Charges one byte per scanned node, so that the limit also bounds filtering work. */
+  /** @throws ReplyLimitError unless so many more nodes may be looked at, one by one. */
   search(nodeCount: number): void {
-    this.#end -= nodeCount;
-    this.need(0);
+    this.#searchedCount += nodeCount;
+    if (this.#searchedCount > SEARCHED_NODES_MAX) throw new ReplyLimitError();
   }
 }
 

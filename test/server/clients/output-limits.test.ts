@@ -100,7 +100,7 @@ describe("a reply", () => {
     expect(client.received.slice(1)).toEqual(["reply 1: badArguments", "reply 2"]);
   });
 
-  test("to ClickHouse Keeper's listings has the limit too, also for what they search", async () => {
+  test("to ClickHouse Keeper's listings has the limit too, and one for what they search", async () => {
     const lines = "ensemble.clickhouse=true\nensemble.replyMaxInBytes=1\njute.maxbuffer=100000";
     const { server, client } = start(lines);
     for (let index = 0; index < 400; index++) add(server, `/big/${index}`.padEnd(1000, "x"));
@@ -112,8 +112,8 @@ describe("a reply", () => {
       writer.writeString("/");
       writer.writeInt(-1);
     });
-    client.request(3, OpCode.multiRead, multiRead(1000, KeeperOpCode.filteredList));
-    client.request(4, OpCode.multiRead, multiRead(10, KeeperOpCode.filteredList));
+    client.request(3, OpCode.multiRead, multiRead(2501, KeeperOpCode.filteredList));
+    client.request(4, OpCode.multiRead, multiRead(1000, KeeperOpCode.filteredList));
     await passTurns(server);
     const refused = replies(1, 3).map((reply) => `${reply}: badArguments`);
     expect(client.received.slice(1)).toEqual([...refused, "reply 4"]);
