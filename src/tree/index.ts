@@ -24,7 +24,7 @@ export type { KeeperOptions } from "./reads/keeper-reads.ts";
 export { findLargestSubtrees, type Subtree } from "./reads/largest-subtrees.ts";
 export type { ReplyRest } from "./reads/listings.ts";
 export { ReadService, type ReadContext } from "./reads/reads.ts";
-export { ReplyLimitError } from "./reads/reply-budget.ts";
+export { ReplyLimitError, SearchLimitError } from "./reads/reply-budget.ts";
 export { WatchTable, type WatchAllowance, type Watcher } from "./reads/watches.ts";
 export { SessionTracker, type SessionOwner } from "./session-tracker.ts";
 export { TreeRecovery } from "./tree-recovery.ts";

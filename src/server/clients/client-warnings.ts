@@ -28,7 +28,8 @@ export function warnOfLongRequest(
 }
 
 const refusals: Readonly<Record<OutputRefusal, string>> = {
-  reply: "Read refused: the response would exceed ensemble.replyMaxInBytes or the search limit",
+  reply: "Read refused: the response would exceed ensemble.replyMaxInBytes",
+  search: "Read refused: it would search too many znodes",
   backlog: "Read refused: client output buffers are full",
   events: "Closing client connection: its output buffer is full",
 };

@@ -100,10 +100,11 @@ export interface ConnectionGate<Connection> {
 }
 
 /**
- * `reply`: a read failed, because its reply is too long. `backlog`: a read failed, because too much
- * output is unread. `events`: the connection is closed for that reason, as an event cannot fail.
+ * - `reply`, `search`: a read failed, because its reply or its search is too long.
+ * - `backlog`: a read failed, because too much output is unread.
+ * - `events`: the connection is closed for that reason, as an event cannot fail.
  */
-export type OutputRefusal = "reply" | "backlog" | "events";
+export type OutputRefusal = "reply" | "search" | "backlog" | "events";
 
 export interface LongRequest {
   readonly bytes: number;

@@ -1,9 +1,10 @@
 /** Writes the replies to one connection's reads, within the limits on output. */
-import { ReplyLimitError, type ReadContext, type Watcher } from "../../tree/index.ts";
+import { ReplyLimitError, SearchLimitError } from "../../tree/index.ts";
+import type { ReadContext, Watcher } from "../../tree/index.ts";
 import { CHANGES_OP, ErrorCode, OpCode, WireError, type JuteReader } from "../../wire/index.ts";
 import { readChangesRequest, writeChangesReply } from "../../wire/index.ts";
 import type { Meter } from "../accounts/index.ts";
-import type { ConnectionGate } from "./connection-gate.ts";
+import type { ConnectionGate, OutputRefusal } from "./connection-gate.ts";
 import type { FramedSocket } from "./framed-socket.ts";
 import type { ReplyWriter } from "./reply-writer.ts";
 
@@ -72,9 +73,15 @@ export class ReadReplies<Client extends Requester> {
       frames.out.rewind(start);
       // The short error must not keep the memory of the long reply until the client reads it.
       frames.out.shrink();
-      const isTransient = client.replyBytesMax < gate.limits.buffers.replyBytesMax;
-      gate.outputTooLong(client, isTransient ? "backlog" : "reply");
-      return isTransient ? ErrorCode.throttledOp : ErrorCode.badArguments;
+      const refusal = this.#refusalFor(error);
+      gate.outputTooLong(client, refusal);
+      return refusal === "backlog" ? ErrorCode.throttledOp : ErrorCode.badArguments;
     }
+  }
+
+  #refusalFor(error: ReplyLimitError): OutputRefusal {
+    if (error instanceof SearchLimitError) return "search";
+    const isTransient = this.#client.replyBytesMax < this.#gate.limits.buffers.replyBytesMax;
+    return isTransient ? "backlog" : "reply";
   }
 }

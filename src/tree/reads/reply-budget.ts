@@ -12,8 +12,11 @@ import { idBytes } from "../writes/txn-size.ts";
 /** A search is not split into turns, and must end well within an election timeout. */
 const SEARCHED_NODES_MAX = 1_000_000;
 
-/** A reply would be longer than its limit, or need too long a search. */
+/** A reply would be longer than its limit. */
 export class ReplyLimitError extends Error {}
+
+/** A reply would need too long a search, however much memory is free. */
+export class SearchLimitError extends ReplyLimitError {}
 
 /** The bytes that one reply may still take, and the nodes that may be searched for it. */
 export class ReplyBudget {
@@ -32,10 +35,10 @@ export class ReplyBudget {
     if (this.#writer.length + bytes > this.#end) throw new ReplyLimitError();
   }
 
-  /** @throws ReplyLimitError unless so many more nodes may be looked at, one by one. */
+  /** @throws SearchLimitError unless so many more nodes may be looked at, one by one. */
   search(nodeCount: number): void {
     this.#searchedCount += nodeCount;
-    if (this.#searchedCount > SEARCHED_NODES_MAX) throw new ReplyLimitError();
+    if (this.#searchedCount > SEARCHED_NODES_MAX) throw new SearchLimitError();
   }
 }
 

@@ -3,7 +3,8 @@
  * @module-tag slow
  */
 import { setImmediate as turn } from "node:timers/promises";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { BufferLimits } from "../../../src/server/limits/buffer-limits.ts";
 import { EventType, KeeperOpCode, ListType, OpCode, openAcl } from "../../../src/wire/index.ts";
 import type { JuteWriter } from "../../../src/wire/index.ts";
 import { ScriptedServer, type ScriptedClient } from "../requests/scripted-server.ts";
@@ -117,6 +118,17 @@ describe("a reply", () => {
     await passTurns(server);
     const refused = replies(1, 3).map((reply) => `${reply}: badArguments`);
     expect(client.received.slice(1)).toEqual([...refused, "reply 4"]);
+  });
+
+  test("that searches too much is refused for good, also while memory is short", async () => {
+    const { server, client } = start("ensemble.clickhouse=true");
+    for (let index = 0; index < 400; index++) add(server, `/big/${index}`);
+    vi.spyOn(BufferLimits.prototype, "replyRoomBytes", "get").mockReturnValue(0);
+    onTestFinished(() => void vi.restoreAllMocks());
+    client.request(1, OpCode.multiRead, multiRead(2501, KeeperOpCode.filteredList));
+    client.request(2, OpCode.multiRead, multiRead(2));
+    await passTurns(server);
+    expect(client.received.slice(1)).toEqual(["reply 1: badArguments", "reply 2: throttledOp"]);
   });
 });
 
