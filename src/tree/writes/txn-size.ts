@@ -11,7 +11,7 @@ const PERMS_BYTES = 4;
 const OPEN_ACL_BYTES = PERMS_BYTES + idBytes(openAcl[0]!.id);
 
 /** Returns the bytes that a string field takes: its length and its UTF-8 text. */
-export function stringBytes(text: string): number {
+function stringBytes(text: string): number {
   return 4 + Buffer.byteLength(text);
 }
 
