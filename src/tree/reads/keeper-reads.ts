@@ -124,11 +124,11 @@ export function serveKeeperRead(
   const { table } = node;
   const skipBytes = table.memory.pathBytesOf(node.row) + 1;
   const shown = (row: number): ZNode => seenThrough(reading.view, new ZNode(table, row));
-  writeList(writer, found.rows, (row) => table.memory.writeName(row, skipBytes, writer));
+  writer.writeVector(found.rows, (row) => table.memory.writeName(row, skipBytes, writer));
   writeNodeStat(writer, node);
   if (!isDetailed) return ErrorCode.ok;
-  writeList(writer, withStats ? found.rows : [], (row) => writeNodeStat(writer, shown(row)));
-  writeList(writer, withData ? found.rows : [], (row) => shown(row).writeData(writer));
+  writer.writeVector(withStats ? found.rows : [], (row) => writeNodeStat(writer, shown(row)));
+  writer.writeVector(withData ? found.rows : [], (row) => shown(row).writeData(writer));
   return ErrorCode.ok;
 }
 
@@ -180,7 +180,7 @@ function listRecursive(reader: JuteReader, writer: JuteWriter, reading: KeeperRe
     reading.room.need(bytes);
   }
   reading.listed(root, bytes);
-  writeList(writer, rows.slice(1), (row) => table.memory.writeName(row, 0, writer));
+  writer.writeVector(rows.slice(1), (row) => table.memory.writeName(row, 0, writer));
   return ErrorCode.ok;
 }
 
@@ -195,15 +195,6 @@ function readabilityFor(reading: KeeperReading): (node: ZNode) => boolean {
     }
     return verdict;
   };
-}
-
-function writeList(
-  writer: JuteWriter,
-  rows: readonly number[],
-  write: (row: number) => void,
-): void {
-  writer.writeInt(rows.length);
-  for (const row of rows) write(row);
 }
 
 /** Appends a node's stat, and the empty lists of its children's stats and data. */
