@@ -3,7 +3,10 @@ import {
   mkdirSync,
   readFileSync,
   readdirSync,
+  renameSync,
+  rmSync,
   rmdirSync,
+  symlinkSync,
   truncateSync,
   writeFileSync,
 } from "node:fs";
@@ -103,4 +106,75 @@ test("writes its whole backlog at once, so that it keeps up with long turns", as
     },
   );
   expect(calls.filter((call) => call.startsWith("write"))).toHaveLength(1);
+});
+
+const moveAway = (file: string): void => renameSync(file, `${file}.1`);
+
+test.each<[string, (file: string) => void]>([
+  ["renamed", moveAway],
+  ["deleted", rmSync],
+  ["truncated", truncateSync],
+  [
+    "renamed and created",
+    (file) => {
+      moveAway(file);
+      writeFileSync(file, "");
+    },
+  ],
+])("continues under its name after another program has %s it", async (_, rotate) => {
+  const file = join(temporaryFolder(), "audit.log");
+  const { audit, errors, write } = openAudit(file);
+  write("first");
+  await expect.poll(() => operationsIn(file)).toEqual(["first"]);
+  // Lets the write finish, which a rename or deletion would overtake.
+  await expect.poll(() => process.getActiveResourcesInfo()).not.toContain("FSReqPromise");
+  rotate(file);
+  write("second");
+  await audit.close();
+  expect({ errors, written: operationsIn(file) }).toEqual({ errors: [], written: ["second"] });
+});
+
+test.each<[string, (file: string) => void, string]>([
+  ["repeats a write that a deletion has overtaken", rmSync, "audit.log"],
+  [
+    "repeats a write that a compression has overtaken",
+    (file) => {
+      moveAway(file);
+      setTimeout(() => rmSync(`${file}.1`), 20);
+    },
+    "audit.log",
+  ],
+  ["does not repeat a write that a rename has overtaken", moveAway, "audit.log.1"],
+])("%s", async (_, rotate, name) => {
+  const folder = temporaryFolder();
+  const file = join(folder, "audit.log");
+  let writes = 0;
+  const race = (call: string): boolean => {
+    if (call.startsWith("write") && ++writes === 1) rotate(file);
+    return false;
+  };
+  await withFailingCalls(folder, race, () => {
+    const { audit, write } = openAudit(file);
+    write("first");
+    return audit.close();
+  });
+  expect(readdirSync(folder)).toEqual([name]);
+  expect(operationsIn(join(folder, name))).toEqual(["first"]);
+});
+
+test("keeps a file open that is reached by a symbolic link", async () => {
+  const folder = temporaryFolder();
+  const [link, target] = [join(folder, "audit.log"), join(folder, "target")];
+  symlinkSync(target, link);
+  const { calls } = await withFailingCalls(
+    folder,
+    () => false,
+    () => {
+      const { audit, write } = openAudit(link);
+      write("first");
+      return audit.close();
+    },
+  );
+  expect(calls.filter((call) => call.startsWith("open"))).toHaveLength(1);
+  expect(operationsIn(target)).toEqual(["first"]);
 });
