@@ -32,6 +32,40 @@ test("servers differ in a limit, but not in their ports or in what one does not 
   expect(find("snapCount", one, { ...two, lack: "ZooKeeper" })?.differs).toBe(false);
 });
 
+test.each([
+  "ensemble.encryption.keyFile",
+  "ensemble.session.keyFile",
+  "ensemble.tenants.file",
+  "ssl.quorum.keyStore.location",
+  "secureClientPort",
+])("servers differ if one lacks %s, but not if each has its own", (key) => {
+  const one = reported("1", { [key]: "1" });
+  expect(find(key, one, reported("2", {}))?.differs).toBe(true);
+  expect(find(key, one, reported("2", { [key]: "2" }))?.differs).toBe(false);
+  expect(find(key, one, reported("2", {}, { lack: "ZooKeeper" }))?.differs).toBe(false);
+});
+
+test.each(["clientPort", "dynamicConfigFile", "dataLogDir", "admin.serverPort"])(
+  "a server can do without %s",
+  (key) => {
+    expect(find(key, reported("1", { [key]: "1" }), reported("2", {}))?.differs).toBe(false);
+  },
+);
+
+test.each([
+  ["4lw.commands.whitelist", "ruok,mntr", "mntr, ruok,", false],
+  ["4lw.commands.whitelist", "ruok,mntr", "ruok", true],
+  ["ssl.enabledProtocols", "TLSv1.2,TLSv1.3", "TLSv1.3,TLSv1.2", false],
+  ["ensemble.ssl.quorum.guests", "a,b", "b,a", false],
+  ["group.1", "1:2:3", "3:1:2", false],
+  // The server prefers the first suite.
+  ["ssl.ciphersuites", "A,B", "B,A", true],
+  ["observerMasterPort", "2191", "2192", true],
+])("%s: '%s' beside '%s' is drift: %s", (key, one, other, differs) => {
+  const setting = find(key, reported("1", { [key]: one }), reported("2", { [key]: other }));
+  expect([setting?.differs, setting?.values.length]).toEqual([differs, differs ? 2 : 1]);
+});
+
 test("a warning of the parser goes to its key, and one about an unknown key to the top", () => {
   const of = (id: string) => {
     const warning = (code: string, line: number, key: string, remark: string) => {

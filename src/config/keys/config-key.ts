@@ -54,6 +54,8 @@ export interface ConfigKey {
   readonly choices?: readonly string[];
   /** Whether `choices` are accepted in lower case only. @default false */
   readonly isCaseSensitive?: boolean;
+  /** For a list whose order means nothing: the character between its items. */
+  readonly separator?: "," | ":";
   readonly unit?: string;
   /** Smallest and largest value accepted, inclusive. */
   readonly min?: number;
@@ -100,6 +102,11 @@ export function text<Name extends string, Default extends string | null>(
 /** Like `text`, for a key whose default is described in words. */
 export function describedText<Name extends string>(name: Name, description: string, doc: string) {
   return { ...text(name, description, doc), isDescribed: true } as const;
+}
+
+/** Marks a text key as a comma-separated list whose order means nothing. */
+export function unordered<const Key extends ConfigKey>(key: Key): Key {
+  return { ...key, separator: "," };
 }
 
 /** Creates the row of a boolean key that the server uses. */

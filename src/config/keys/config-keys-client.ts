@@ -15,6 +15,7 @@ export const CLIENT_KEYS = [
     name: "4lw.commands.whitelist",
     kind: "text",
     default: "srvr",
+    separator: ",",
     live: "fourLetterWords",
     doc: "Comma-separated four-letter words to enable; * enables all.",
   },
@@ -195,6 +196,7 @@ export const CLIENT_KEYS = [
     name: "ensemble.acl.inherit",
     kind: "text",
     default: null,
+    separator: ",",
     live: "inheritingPaths",
     doc: "Comma-separated paths below which a new znode with the open ACL inherits its parent's.",
   },
@@ -303,6 +305,7 @@ export const ADMIN_KEYS = [
     name: "ensemble.admin.hostNames",
     kind: "text",
     default: null,
+    separator: ",",
     doc:
       "Additional admin host names, comma-separated. If set, commands with any other Host header " +
       "are rejected; * allows all, even for browsers on loopback.",

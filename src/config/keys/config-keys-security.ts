@@ -3,7 +3,7 @@
  * `config-key.ts` explains the columns. Each list is roughly in alphabetical order.
  */
 import { describedText, flag, fromLine, noEffect, text } from "./config-key.ts";
-import { refused, refusedIfOn, type ConfigKey } from "./config-key.ts";
+import { refused, refusedIfOn, unordered, type ConfigKey } from "./config-key.ts";
 
 export const CLIENT_AUTH_LEVELS = ["none", "want", "need"] as const;
 
@@ -37,15 +37,19 @@ const AUTH_KEYS = [
       "a digest that is removed.",
   ),
   flag("enforce.auth.enabled", "false", "Whether clients must authenticate before any request."),
-  text(
-    "enforce.auth.schemes",
-    null,
-    "Comma-separated schemes, one of which clients must use; `super` admits superusers.",
+  unordered(
+    text(
+      "enforce.auth.schemes",
+      null,
+      "Comma-separated schemes, one of which clients must use; `super` admits superusers.",
+    ),
   ),
-  text(
-    "ensembleAuthName",
-    null,
-    "Names of this ensemble for the scheme `ensemble`, separated by commas.",
+  unordered(
+    text(
+      "ensembleAuthName",
+      null,
+      "Names of this ensemble for the scheme `ensemble`, separated by commas.",
+    ),
   ),
   noEffect(
     "IPAuthenticationProvider.usexforwardedfor",
@@ -162,7 +166,7 @@ const TLS_KEYS = [
     "Fetches revocation lists.",
     "Node cannot fetch them; use ensemble.ssl.crlFile",
   ),
-  describedText("ssl.enabledProtocols", "ssl.protocol", "Comma-separated TLS versions."),
+  unordered(describedText("ssl.enabledProtocols", "ssl.protocol", "Comma-separated TLS versions.")),
   {
     name: "ssl.handshakeDetectionTimeoutMillis",
     kind: "integer",
@@ -215,10 +219,12 @@ const QUORUM_SECURITY_KEYS = [
     ),
   ),
   {
-    ...text(
-      "ensemble.quorum.auth.guests",
-      null,
-      "Hosts in the Kerberos principals of new servers, separated by commas.",
+    ...unordered(
+      text(
+        "ensemble.quorum.auth.guests",
+        null,
+        "Hosts in the Kerberos principals of new servers, separated by commas.",
+      ),
     ),
     live: "saslGuests",
   },

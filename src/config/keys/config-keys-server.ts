@@ -159,6 +159,7 @@ export const QUORUM_KEYS = [
     from: "line",
     kind: "text",
     default: null,
+    separator: ":",
     doc: "A group of a hierarchical quorum: server ids separated by colons.",
   },
   {

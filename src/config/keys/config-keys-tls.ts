@@ -3,7 +3,7 @@
  * `config-keys.ts`. `config-key.ts` explains the columns.
  */
 import { checkedLine, describedText, flag, fromLine, text } from "./config-key.ts";
-import { noEffect, refused, type ConfigKey } from "./config-key.ts";
+import { noEffect, refused, unordered, type ConfigKey } from "./config-key.ts";
 import { CLIENT_AUTH_LEVELS } from "./config-keys-security.ts";
 
 const KEYS = "the server's key and certificates";
@@ -39,7 +39,7 @@ const LIVE_QUORUM_KEYS = [
     "true",
     "Whether the certificate of a server that connects must name a member or a guest.",
   ),
-  describedText("ssl.quorum.enabledProtocols", "ssl.quorum.protocol", VERSIONS),
+  unordered(describedText("ssl.quorum.enabledProtocols", "ssl.quorum.protocol", VERSIONS)),
   {
     name: "ssl.quorum.handshakeDetectionTimeoutMillis",
     kind: "integer",
@@ -51,10 +51,12 @@ const LIVE_QUORUM_KEYS = [
   flag("ssl.quorum.hostnameVerification", "true", "Enables hostname verification between servers."),
   text("ssl.quorum.protocol", "TLS", "A single TLS version, or TLS for 1.2 and 1.3."),
   text("ensemble.ssl.quorum.crlFile", null, "A PEM file with revocation lists for servers."),
-  text(
-    "ensemble.ssl.quorum.guests",
-    null,
-    "Names in the certificates of new servers and archivers, separated by commas.",
+  unordered(
+    text(
+      "ensemble.ssl.quorum.guests",
+      null,
+      "Names in the certificates of new servers and archivers, separated by commas.",
+    ),
   ),
 ] as const satisfies readonly ConfigKey[];
 
@@ -84,7 +86,7 @@ const METRICS_KEYS = [
   ...storeRows("metricsProvider.ssl.keyStore", KEYS),
   ...storeRows("metricsProvider.ssl.trustStore", AUTHORITIES),
   text("metricsProvider.ssl.ciphersuites", null, SUITES),
-  text("metricsProvider.ssl.enabledProtocols", "TLSv1.2,TLSv1.3", VERSIONS),
+  unordered(text("metricsProvider.ssl.enabledProtocols", "TLSv1.2,TLSv1.3", VERSIONS)),
   flag(
     "metricsProvider.ssl.need.client.auth",
     "true",

@@ -30,7 +30,7 @@ export interface Setting {
   /** Empty if no server reports the value. */
   readonly values: readonly SettingValue[];
   readonly isChanged: boolean;
-  /** Configuration drift. Always false for ports, addresses and files. */
+  /** Configuration drift. A port, an address or a file drifts only if some servers lack it. */
   readonly differs: boolean;
   readonly warnings: readonly SettingWarning[];
 }

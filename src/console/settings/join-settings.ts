@@ -23,8 +23,11 @@ interface Warning extends Omit<SettingWarning, "servers"> {
   readonly key: string | null;
 }
 
-/** Keys that are expected to differ between servers. */
-const PER_SERVER_KEY = /(Dir|File|Path|Port|Address|Host|\.location|\.file|^peerType)$/u;
+/** Keys whose values may differ between servers, as long as all servers have one. */
+const PER_SERVER_KEY =
+  /(Dir|File|Path|(?<!observerMaster)Port|Address|Host|\.location|\.file|^peerType)$/u;
+/** Keys that a server can do without, if its server lines say the same. */
+const OPTIONAL_KEY = /^(clientPort|dynamicConfigFile)$/u;
 const NOT_SET: ReportedValue = { text: null, source: null };
 
 export function joinSettings(all: readonly ReportedSettings[]): Omit<SettingsView, "gaps"> {
@@ -73,8 +76,8 @@ function compare(
   const known = all.flatMap(({ server, values, lack }) => {
     const value = values.get(key) ?? (lack === null ? NOT_SET : null);
     if (value === null) return [];
-    const preset = defaultOf(row, values);
-    return { server, ...value, preset, inForce: value.text ?? preset };
+    const preset = normalise(row, defaultOf(row, values));
+    return { server, ...value, preset, inForce: normalise(row, value.text) ?? preset };
   });
   const groups = Map.groupBy(known, ({ inForce: effective, next }) =>
     JSON.stringify({ inForce: effective, next }),
@@ -91,10 +94,21 @@ function compare(
   return {
     values,
     isChanged: known.some(({ inForce: effective, preset }) => effective !== preset),
-    differs:
-      !PER_SERVER_KEY.test(key) &&
-      new Set(known.map(({ inForce: effective }) => effective)).size > 1,
+    differs: new Set(known.map(({ inForce }) => sharedPartOf(key, inForce))).size > 1,
   };
+}
+
+/** Returns one spelling for all lists with the same items. */
+function normalise({ separator }: ConfigKey, text: string | null): string | null {
+  if (separator === undefined || text === null) return text;
+  const items = new Set(text.split(separator).map((item) => item.trim()));
+  return [...items].filter(Boolean).sort().join(separator);
+}
+
+/** Returns what all servers should agree on: the value, or only whether there is one. */
+function sharedPartOf(key: string, value: string | null): string | boolean | null {
+  if (OPTIONAL_KEY.test(key)) return null;
+  return PER_SERVER_KEY.test(key) ? Boolean(value) : value;
 }
 
 /** `conf` reports a default such as "2 ticks" in milliseconds. */
