@@ -38,6 +38,7 @@ export { RETRY_DELAY_MS, retry } from "./retry.ts";
 export { parseConnectString } from "./servers/connect-string.ts";
 export type { ServerAddress } from "./servers/connect-string.ts";
 export type { SessionState } from "./session/session-request.ts";
+export { SessionEndedError } from "./session/session-signal.ts";
 export { tellOfRemoval } from "./session/watch-table.ts";
 export type { WatchEvent, WatchEventType, Watcher } from "./session/watch-table.ts";
 export { withStoredOwner } from "./stored-owner.ts";

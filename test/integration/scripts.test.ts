@@ -268,6 +268,7 @@ test("no process of a command outlives its lock, whatever happens to the holder"
       link.close();
       await expectNoOverlap("cut");
       expect(await endOf(run)).toEqual(lost);
+      expect(run.output).toContain("the session was not confirmed in time");
     },
     async unguarded() {
       const { run, watchdog } = await startStubborn("unguarded");

@@ -164,6 +164,15 @@ test("top obeys its keys, and gives the terminal back", async () => {
   expect(text.split("\x1b[?25h\x1b[?1049l")[1]).toMatch(/^code 0.* icanon .* echo /su);
 });
 
+test("lock says that its session has ended after end-session", async () => {
+  const lock = run("lock", 2, "/ended", "--session-timeout", "60000");
+  await lock.match(/^\d+\n/u);
+  const [id = ""] = (await administer("sessions", "/ended")).lines[1]?.split(" ") ?? [];
+  await administer("end-session", id);
+  expect(await lock.exit).toBe(125);
+  expect(lock.output).toContain("Lost '/ended': the session has ended (it expired, or an admin");
+});
+
 test("sessions finds the holder of a node, and end-session frees the node", async () => {
   const [holder, other] = await Promise.all(
     [3, 2].map((id) => connect(ensemble.connectString([id]))),

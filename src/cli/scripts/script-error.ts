@@ -2,8 +2,8 @@
  * The failures of `lock`, `elect` and `run-once` themselves. Their exit codes are those of
  * `timeout`, so that a script can tell them from the codes of its own command.
  */
-import { errnoOf, EnsembleError, CodedError } from "../../base/index.ts";
-import { hasCode } from "../../client/index.ts";
+import { errnoOf, messageOf, EnsembleError, CodedError } from "../../base/index.ts";
+import { SessionEndedError, hasCode } from "../../client/index.ts";
 import type { Outcome } from "../../system/watchdog/index.ts";
 
 export class ScriptError extends CodedError<"timedOut" | "failed" | "cannotRun" | "notFound"> {
@@ -42,10 +42,16 @@ export function exitCodeOfOutcome(
 
 /** Returns a message about a hold that has ended, or whose lease was not renewed in time. */
 export function describeLoss(path: string, loss: unknown): string {
-  const reason = hasCode(loss, "noNode")
-    ? "this holder's znode was deleted"
-    : "the session was not confirmed in time (no server served, or this process was paused)";
-  return `Lost '${path}': ${reason}`;
+  return `Lost '${path}': ${causeOfLoss(loss)}`;
+}
+
+function causeOfLoss(loss: unknown): string {
+  if (hasCode(loss, "noNode")) return "this holder's znode was deleted";
+  if (loss instanceof SessionEndedError) {
+    const usual = "it expired, or an administrator ended it";
+    return `the session has ended (${loss.cause === undefined ? usual : messageOf(loss.cause)})`;
+  }
+  return "the session was not confirmed in time (no server served, or this process was paused)";
 }
 
 function startFailure(program: string, errno: string): ScriptError {

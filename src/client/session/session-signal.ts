@@ -12,6 +12,13 @@ import type { Session } from "./session.ts";
 /** Timers stand still while the machine sleeps, so the signal is at most this late after it. */
 const CHECK_MS_MAX = 1000;
 
+/** The signal's reason if the session is known to have ended. */
+export class SessionEndedError extends ZkError {
+  constructor(cause: Error | undefined) {
+    super("sessionExpired", "The session has ended", { cause });
+  }
+}
+
 /** The signal of the present session. */
 export class SessionSignal {
   readonly #session: Session;
@@ -51,11 +58,13 @@ export class SessionSignal {
   check(): void {
     if (this.#session.hasEnded) this.#cancelSync?.();
     if (this.#controller === null) return;
-    if (this.#session.sessionId === this.#sessionId && this.#leftMs() > 0) return;
+    const { sessionId, hasEnded, endCause } = this.#session;
+    const isOver = hasEnded || sessionId !== this.#sessionId;
+    if (!isOver && this.#leftMs() > 0) return;
     this.#cancelTimer?.();
     const controller = this.#controller;
     this.#controller = null;
-    controller.abort(mayHaveEnded());
+    controller.abort(isOver ? new SessionEndedError(endCause) : mayHaveEnded());
   }
 
   async #syncLoop(): Promise<void> {
