@@ -4,6 +4,7 @@ export { growthOf, requestRatesOf } from "./load/member-load.ts";
 export { sampleLoad, type Reading } from "./load/sample-load.ts";
 export { sumLoad } from "./load/sum-load.ts";
 export { adviseOnAlerts } from "./status/advice.ts";
+export { aimAtResponding } from "./status/aim-command.ts";
 export { askArchiver } from "./status/ask-archiver.ts";
 export { evaluateStatus } from "./status/evaluate-status.ts";
 export { gatherForUser, gatherStatus, reportOf, type Probe } from "./status/gather-status.ts";

@@ -61,6 +61,22 @@ test("prints the state, the table, the server's own words, and the steps", () =>
   ]);
 });
 
+test("the advice names confirmed servers instead of named ones that do not respond", () => {
+  const discovered = (probe: Probe): Probe => {
+    return { ...probe, member: { ...probe.member, confirm: () => Promise.resolve("same") } };
+  };
+  const adviceOf = (...probes: Probe[]) => {
+    const config = parseMembership(three.join("\n"));
+    return evaluateStatus({ config, probes }, "doctor -s zk1:2181").next.at(-1);
+  };
+  const [dead, leader] = [fails(1, "connectionRefused"), discovered(leads(2, [3]))];
+  const third = discovered(follows(3));
+  expect(adviceOf(dead, leader, third)).toContain("'doctor -s zk2:2181,zk3:2181'");
+  expect(adviceOf(dead, leader, { ...third, isUnconfirmed: true })).toContain("-s zk2:2181'");
+  const others = [leads(2, [1]), fails(3, "connectionRefused")].map(discovered);
+  expect(adviceOf(follows(1), ...others)).toContain("'doctor -s zk1:2181'");
+});
+
 test("members whose writes are off are not well, and only the leader refuses them", () => {
   const off = "Writes: off";
   expect(evaluate(three, leads(1, [2, 3], off), follows(2, off), follows(3))).toMatchObject({

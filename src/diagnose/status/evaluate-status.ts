@@ -1,6 +1,7 @@
 /** Makes the result of `status` from the members' answers. No I/O. */
 import { p99Of, totalsOf } from "../../admin/index.ts";
 import { adviseOn, listUnknown } from "./advice.ts";
+import { aimAtResponding } from "./aim-command.ts";
 import { areVotersKnown, conclude } from "./conclude.ts";
 import { isVoter, evaluateMember } from "./evaluate-member.ts";
 import {
@@ -62,7 +63,7 @@ export function evaluateStatus(
     leader: head?.member.id ?? null,
     ...summary,
     unknown: listUnknown(observation, members),
-    next: adviseOn({ ...summary, state }, observation, doctor),
+    next: adviseOn({ ...summary, state }, observation, aimAtResponding(doctor, own)),
   };
 }
 
