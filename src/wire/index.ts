@@ -171,6 +171,7 @@ export { capabilitiesOf, type Capabilities } from "./capabilities.ts";
 export { parseNumber, parseNumberedKey, parseRole, parseServerLine } from "./server-line.ts";
 export type { ClientAddress, PeerAddress, ServerRole, ServerSpec } from "./server-line.ts";
 export { MANY_WATCHES, SESSION_ORDERS, SessionPage, matchesFilter } from "./session-list.ts";
+export { isRanking, sortSessions } from "./session-list.ts";
 export type { ListedSession, SessionOrder, SessionQuery } from "./session-list.ts";
 export { ZOOKEEPER_KEY, lackingKeys, noSessionKeys, sessionPassword } from "./session-password.ts";
 export { GENERATED_KEY, type SessionKeyIds } from "./session-password.ts";

@@ -15,6 +15,14 @@ export const SESSION_ORDERS = [
 
 export type SessionOrder = (typeof SESSION_ORDERS)[number];
 
+/**
+ * True if sessions change their places in this order all the time. A page that is read later then
+ * repeats some sessions, and skips others.
+ */
+export function isRanking(order: SessionOrder): boolean {
+  return order === "ephemerals" || order === "watches" || order === "requests";
+}
+
 /** A session with more watches than this is worth a look. */
 export const MANY_WATCHES = 1000;
 
@@ -74,6 +82,15 @@ export class SessionPage {
   get next(): string | null {
     return this.#left > this.#kept.length ? (this.#kept.at(-1)?.rank ?? null) : null;
   }
+}
+
+export function sortSessions(
+  sessions: Iterable<ListedSession>,
+  order: SessionOrder,
+): ListedSession[] {
+  return Array.from(sessions, (session) => ({ session, rank: rankOf(session, order) }))
+    .sort((left, right) => (left.rank < right.rank ? -1 : 1))
+    .map(({ session }) => session);
 }
 
 /** True if the id, the address, an identity or an ephemeral path has the text, in any case. */

@@ -123,6 +123,16 @@ test("the console notes only what the members do not tell themselves", () => {
   ]);
 });
 
+test("an event that is noticed after a pause of the polls has no exact time", () => {
+  const list = new EventList();
+  list.addNoticed(1000, 2000, ["bad", "Server 1: not running"]);
+  list.addNoticed(2000, 50_000, ["good", "Server 1 is back"]);
+  expect(list.newest(9).map(({ earliestMs, ms }) => [earliestMs, ms])).toEqual([
+    [2000, 50_000],
+    [undefined, 2000],
+  ]);
+});
+
 test("events are in the order of their times, and one that all members tell shows once", () => {
   const list = new EventList();
   const members = formatEvent({ kind: "members", voters: [1, 2], observers: [] }, 1)!;

@@ -14,7 +14,7 @@ import { eventually } from "../support/eventually.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { PHONE, describeInBrowser, expectAccessible } from "./console/support/browser.ts";
-import { expectText, openPage, takePicture } from "./console/support/browser.ts";
+import { expectNotCutOff, expectText, openPage, takePicture } from "./console/support/browser.ts";
 import { ConsoleProcess } from "./console/support/console-process.ts";
 
 /** `shop` and `bank` are full and idle. `mail` is busy, and deeper than `top` shows paths. */
@@ -126,12 +126,14 @@ describeInBrowser("in the console", () => {
       const page = await openPage(site, "/", options);
       const table = page.getByRole("region", { name: "Tenants" });
       await expectText(table.locator("tr.bad"), /shop.*Ready, full.*bank.*Ready, 95 % full/su);
+      await expectNotCutOff(table);
       await table.scrollIntoViewIfNeeded();
       await takePicture(page, `full-tenants-${name}`);
       await page.getByRole("link", { name: "Load" }).click();
       await expectText(table.locator("strong.bad"), /^full\s*95 % full$/u);
       await expectText(table.getByRole("row"), /mail\s+0 %\s+[\d.]+ %\s+1\s/u);
       await expectText(page.getByRole("region", { name: "Clients" }), /mail 127\.0\.0\.1/u);
+      await expectNotCutOff(table.locator(".wide"));
       await expectAccessible(page);
       await takePicture(page, `tenant-load-${name}`);
     }

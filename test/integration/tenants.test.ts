@@ -15,7 +15,7 @@ import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { PageBlocks } from "../support/page-blocks.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { PHONE, describeInBrowser, expectAccessible } from "./console/support/browser.ts";
-import { expectText, openPage, takePicture } from "./console/support/browser.ts";
+import { expectNotCutOff, expectText, openPage, takePicture } from "./console/support/browser.ts";
 import { ConsoleProcess } from "./console/support/console-process.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { startLeader } from "./support/in-process-server.ts";
@@ -142,6 +142,7 @@ describe("usage against limits", () => {
         const table = page.getByRole("region", { name: "Tenants" });
         await expectText(table.getByRole("row"), SHOP_ROW);
         await expectAccessible(page);
+        await expectNotCutOff(table);
         await table.scrollIntoViewIfNeeded();
         await takePicture(page, `tenants-${name}`);
       }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { bareSession } from "../../src/admin/actions/server-sessions.ts";
-import { SESSION_ORDERS, SessionPage } from "../../src/wire/index.ts";
+import { SESSION_ORDERS, SessionPage, sortSessions } from "../../src/wire/index.ts";
 import type { ListedSession, SessionQuery } from "../../src/wire/index.ts";
 
 const sessions = Array.from({ length: 120 }, (_, index): ListedSession => {
@@ -32,6 +32,7 @@ test.each(SESSION_ORDERS)(
     }
     expect(new Set(seen).size).toBe(120);
     expect(seen).toEqual(sorted(sort));
+    expect(sortSessions(sessions, sort)).toEqual(seen);
   },
 );
 

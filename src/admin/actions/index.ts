@@ -11,7 +11,7 @@ export { ResponseCache } from "./response-cache.ts";
 export { readListing } from "./ask-by-words.ts";
 export { askSession } from "./ask-sessions.ts";
 export { findSession } from "./find-session.ts";
-export { listClients } from "./list-clients.ts";
+export { SESSIONS_AT_ONCE_MAX, listClients } from "./list-clients.ts";
 export {
   askEnsemble,
   gapsOf,

@@ -10,7 +10,8 @@ import { askSessions } from "./ask-sessions.ts";
 import { gapsOf, reachServers, type UnavailableServer, type Server } from "./reach-servers.ts";
 import type { ServerSessions } from "./server-sessions.ts";
 
-const PAGE_SIZE = 50;
+/** A server sends at most 500, and the last one only shows that another page follows. */
+export const SESSIONS_AT_ONCE_MAX = 499;
 
 export const CANNOT_END =
   "Only the admin port of an Ensemble server can end a session. " +
@@ -19,7 +20,7 @@ export const CANNOT_END =
 export async function listClients(
   ensemble: AdminContext,
   input: Omit<SessionQuery, "limit">,
-  pageSize = PAGE_SIZE,
+  pageSize: number,
 ) {
   const reached = await reachServers(ensemble);
   const filter = input.filter.trim();
@@ -51,7 +52,6 @@ export async function listClients(
   return {
     sessions: page.sessions,
     next: page.next,
-    pageSize,
     total: sumOf(shares, "connected") + unconnected.length,
     matching: sumOf(shares, "matching") + found.length,
     unconnected: unconnected.length,

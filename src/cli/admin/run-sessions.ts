@@ -1,9 +1,15 @@
 /** Runs `sessions`, which lists the sessions of all servers, and `end-session`. */
-import { findSession, listClients, postAdmin } from "../../admin/actions/index.ts";
+import {
+  SESSIONS_AT_ONCE_MAX,
+  findSession,
+  listClients,
+  postAdmin,
+} from "../../admin/actions/index.ts";
 import type { AdminContext } from "../../admin/actions/index.ts";
 import { countOf, formatCount, formatDuration, orDash, wrongValue } from "../../base/index.ts";
 import { escapeLine } from "../../system/index.ts";
-import { formatHex, type ListedSession, type SessionOrder } from "../../wire/index.ts";
+import { formatHex, isRanking, sortSessions } from "../../wire/index.ts";
+import type { ListedSession, SessionOrder } from "../../wire/index.ts";
 import { ExitCode } from "../exit-code.ts";
 import { readCount } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
@@ -19,9 +25,6 @@ export interface ListFlags extends AdminFlags {
 export interface EndFlags extends AdminFlags {
   readonly dryRun?: boolean;
 }
-
-/** A server sends at most 500, and the last one only shows that another page follows. */
-const PAGE_SIZE = 499;
 
 const HEADING = ["SESSION", "CLIENT", "SERVER", "TIMEOUT", "EPHEMERALS", "WATCHES", "REQ/S"];
 
@@ -47,23 +50,27 @@ export async function runSessions(
 
 async function readPages(
   ensemble: AdminContext,
-  { limit, ...query }: { filter: string; sort: SessionOrder; limit: number },
+  { filter, sort, limit }: { filter: string; sort: SessionOrder; limit: number },
 ) {
-  // A session whose values change between two pages may be on both.
+  // A ranking of several pages would skip sessions, so all are read by their ids and sorted here.
+  const readsAll = isRanking(sort) && limit > SESSIONS_AT_ONCE_MAX;
+  const query = { filter, sort: readsAll ? "session" : sort } as const;
+  const pageSize = Math.min(limit, SESSIONS_AT_ONCE_MAX);
+  // A session that moves between two pages may be on both.
   const sessions = new Map<string, ListedSession>();
   const unknown = new Set<string>();
   let isComplete = true;
   let total: number;
   let after: string | null = "";
   do {
-    const page = await listClients(ensemble, { ...query, after }, Math.min(limit, PAGE_SIZE));
+    const page = await listClients(ensemble, { ...query, after }, pageSize);
     for (const session of page.sessions) sessions.set(session.id, session);
     for (const gap of page.gaps) unknown.add(`Server ${gap.servers.join(", ")}: ${gap.unknown}`);
     isComplete &&= page.isComplete;
     total = page.total;
     after = page.next;
-  } while (after !== null && sessions.size < limit);
-  const first = [...sessions.values()].slice(0, limit);
+  } while (after !== null && (readsAll || sessions.size < limit));
+  const first = sortSessions(sessions.values(), sort).slice(0, limit);
   return { sessions: first, total, isComplete, unknown: [...unknown] };
 }
 

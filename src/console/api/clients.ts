@@ -15,6 +15,10 @@ export interface ClientsView {
   /** Spells out the short names in `lastOperation`. */
   readonly operationTitles: Readonly<Record<string, string>>;
   readonly pageSize: number;
+  /** True for an order by a metric. `sessions` then has several pages, and is never continued. */
+  readonly isRanking: boolean;
+  /** The filter as a path of the Tree page; null if it is none. */
+  readonly filteredPath: string | null;
   readonly total: number;
   readonly matching: number;
   readonly unconnected: number;

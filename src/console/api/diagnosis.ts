@@ -58,6 +58,7 @@ export interface CheckView {
 }
 
 export interface ChecksView {
+  /** When the checks began. */
   readonly atMs: number;
   readonly state: "down" | "unknown" | "error" | "warning" | "ok";
   readonly errors: number;

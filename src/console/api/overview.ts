@@ -43,6 +43,8 @@ export interface Plots {
 export interface EventView {
   readonly id: number;
   readonly ms: number;
+  /** Present if the event happened at an unknown time between this one and `ms`. */
+  readonly earliestMs?: number;
   readonly tone: Tone;
   readonly text: string;
 }

@@ -1,11 +1,17 @@
 /** Handles the calls of the Clients page. */
 import { ResponseCache, askSession, findSession, listClients } from "../../admin/actions/index.ts";
-import { postAdmin, reachServers, readListing } from "../../admin/actions/index.ts";
-import { OPERATIONS, formatHex } from "../../wire/index.ts";
+import {
+  SESSIONS_AT_ONCE_MAX,
+  postAdmin,
+  reachServers,
+  readListing,
+} from "../../admin/actions/index.ts";
+import { OPERATIONS, formatHex, isRanking, pathProblem } from "../../wire/index.ts";
 import type { EphemeralsView, clientCalls } from "../api/clients.ts";
 import type { EnsembleContext } from "../ensemble-context.ts";
 import type { Handlers } from "../handler.ts";
 
+const PAGE_SIZE = 50;
 const PATHS_MAX = 500;
 
 const operationTitles: Record<string, string> = {};
@@ -15,7 +21,14 @@ for (const { short, name, title = name } of OPERATIONS) {
 
 export const clientHandlers: Handlers<typeof clientCalls> = {
   clients: async (input, { ensemble }) => ({
-    ...(await listClients(ensemble, input)),
+    ...(await listClients(
+      ensemble,
+      input,
+      isRanking(input.sort) ? SESSIONS_AT_ONCE_MAX : PAGE_SIZE,
+    )),
+    pageSize: PAGE_SIZE,
+    isRanking: isRanking(input.sort),
+    filteredPath: findFilteredPath(ensemble, input.filter),
     operationTitles,
     own: ensemble.readerId === null ? null : formatHex(ensemble.readerId),
   }),
@@ -44,6 +57,12 @@ export const clientHandlers: Handlers<typeof clientCalls> = {
     return { ephemerals };
   },
 };
+
+/** Users of a chroot may write a path with or without it. */
+function findFilteredPath(ensemble: EnsembleContext, filter: string): string | null {
+  const path = filter.trim().replace(/\/$/u, "");
+  return pathProblem(path) === undefined ? (ensemble.treePathOf(path) ?? path) : null;
+}
 
 function viewOf(
   ensemble: EnsembleContext,

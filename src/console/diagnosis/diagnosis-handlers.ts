@@ -1,9 +1,8 @@
 /** Handles the calls of the Load and Checks pages. All users share the server queries. */
 import { setTimeout as delay } from "node:timers/promises";
-import { ResponseCache } from "../../admin/actions/index.ts";
 import { sampleLoad, sumLoad, type Load } from "../../diagnose/index.ts";
 import { describeFullness, describeQuota, formatTimeShare } from "../../health/index.ts";
-import type { diagnosisCalls } from "../api/diagnosis.ts";
+import type { ChecksView, diagnosisCalls } from "../api/diagnosis.ts";
 import type { EnsembleContext } from "../ensemble-context.ts";
 import type { Handlers } from "../handler.ts";
 
@@ -27,14 +26,25 @@ export const diagnosisHandlers: Handlers<typeof diagnosisCalls> = {
     return { ...load, paths: linked, clients: clients.slice(0, ROWS_MAX), tenants };
   },
 
-  checks: (_, { ensemble }) => {
-    return ensemble.part(ResponseCache).get(["checks"], async () => {
-      // Loaded lazily: only the checks need the server's code.
-      const { runChecks } = await import("./run-checks.ts");
-      return runChecks(ensemble);
-    });
-  },
+  checks: (_, { ensemble }) => ensemble.part(Checker).check(),
 };
+
+class Checker {
+  readonly #ensemble: EnsembleContext;
+  #checking: Promise<ChecksView> | undefined;
+
+  constructor(ensemble: EnsembleContext) {
+    this.#ensemble = ensemble;
+  }
+
+  /** Callers share a run in progress, but never get the result of a finished one. */
+  check(): Promise<ChecksView> {
+    // Loaded lazily: only the checks need the server's code.
+    return (this.#checking ??= import("./run-checks.ts")
+      .then(({ runChecks }) => runChecks(this.#ensemble))
+      .finally(() => (this.#checking = undefined)));
+  }
+}
 
 class LoadMeter {
   readonly #ensemble: EnsembleContext;

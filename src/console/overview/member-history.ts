@@ -7,7 +7,7 @@ import type { AskOptions, AdminName, AdminAnswer } from "../../admin/index.ts";
 import type { Clock } from "../../base/index.ts";
 import { growthOf, reportOf, requestRatesOf } from "../../diagnose/index.ts";
 import type { Probe, Reading } from "../../diagnose/index.ts";
-import type { EventList } from "./event-list.ts";
+import { POLL_GAP_MS_MAX, type EventList } from "./event-list.ts";
 import { MemberSamples, HISTORY_SECONDS } from "./member-samples.ts";
 import { formatEvent } from "./server-events.ts";
 
@@ -15,8 +15,6 @@ const APACHE = "Apache ZooKeeper keeps no history";
 
 /** An admin port that drops packets would slow every poll. */
 const RETRY_MS = 10_000;
-/** Polls that are further apart leave a gap. */
-const POLL_GAP_MS_MAX = 6000;
 /** A smaller clock difference may just be response latency. */
 const SKEW_MS_MIN = 3000;
 

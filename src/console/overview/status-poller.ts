@@ -88,7 +88,7 @@ export class StatusPoller {
       probes.flatMap(({ member }, index) => (reported[index] ? member.name : [])),
     );
     for (const wording of compareProbes(before ?? status, status, selfReporting)) {
-      this.events.add("", atMs, wording);
+      this.events.addNoticed(this.#last?.atMs ?? atMs, atMs, wording);
     }
     this.#freshUntilMs = clock.monotonicMs() + FRESH_MS;
     return (this.#last = { atMs, status, probes, histories });

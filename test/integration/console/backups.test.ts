@@ -25,6 +25,7 @@ import {
   PHONE,
   describeInBrowser,
   expectAccessible,
+  expectNotCutOff,
   expectText,
   openPage,
   pauseForPicture,
@@ -355,6 +356,28 @@ describeInBrowser("backups", () => {
     await button(page, "Compare").click();
     await expectText(page.getByRole("alert"), "The archive begins at");
     await expectAccessible(page);
+  });
+
+  test("no recovery target makes a narrow phone scroll sideways", async () => {
+    await put(`/narrow/${"n".repeat(80)}`);
+    await client.delete(`/narrow/${"n".repeat(80)}`);
+    await untilArchived();
+    const page = await openPage(site, "/backups", {
+      ...PHONE,
+      viewport: { width: 320, height: 640 },
+      locale: "en-US",
+      timezoneId: "America/Los_Angeles",
+    });
+    await page.getByLabel("Filter by path").fill("/narrow");
+    await button(page, "Search").click();
+    await expectText(page.getByRole("radiogroup", { name: "Deletions" }), /^\/narrow/u);
+    for (const way of ["Just before a deletion", "A point in time", "A base backup"]) {
+      await page.getByLabel(way).check();
+      for (const name of ["Archive", "Base backups", "Restore"]) {
+        await expectNotCutOff(region(page, name));
+      }
+      await expectAccessible(page);
+    }
   });
 
   test("a console with a chroot sees only its own part of the archive", async () => {

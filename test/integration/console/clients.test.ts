@@ -7,6 +7,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { EnsembleClient } from "../../../src/client/index.ts";
+import { Lock } from "../../../src/recipes/index.ts";
 import { Perms, CreateMode, OpCode, formatHex } from "../../../src/wire/index.ts";
 import { askAdmin, askAdminJson } from "../../support/clients/admin-client.ts";
 import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
@@ -19,6 +20,7 @@ import {
   describeInBrowser,
   expectAccessible,
   expectText,
+  holdCalls,
   openPage,
   takePicture,
 } from "./support/browser.ts";
@@ -154,6 +156,61 @@ describeInBrowser("clients", () => {
     await expectText(page.getByRole("main"), "51 to 60 of 60");
     const shown = [...first, ...(await ids())].map((text) => text.replace(/\s*local/u, ""));
     expect(shown.sort()).toEqual(crowd.map(idOf).sort());
+  });
+
+  test("a lock's path tells its holder from the waiters, and follows a release", async () => {
+    const [first, second] = [await join(1, null), await join(2, null)];
+    const path = "/shop/locks/stock";
+    const hold = await new Lock(first, path).acquire();
+    const waiting = new Lock(second, path).acquire();
+    const page = await openPage(site, `/clients?filter=${path}`);
+    const holders = page.getByRole("rowheader").filter({ hasText: "holder" });
+    await expectText(page.getByRole("main"), `Lock ${path}: Held by ${idOf(first)}; 1 waiting.`);
+    await rowOf(page, idOf(second)).waitFor();
+    await expectText(holders, new RegExp(`^${idOf(first)}\\s+holder\\s*$`, "u"));
+    await expectAccessible(page);
+    await hold.release();
+    await waiting;
+    await expectText(holders, new RegExp(`^${idOf(second)}\\s+holder\\s*$`, "u"));
+
+    // The parent of ephemeral znodes is no lock.
+    await first.create("/kafka/brokers/ids/7", "", { mode: "ephemeral" });
+    await page.getByRole("searchbox").fill("/kafka/brokers/ids");
+    await expectText(page.getByRole("heading", { level: 2 }), /^1 of/u);
+    await expect.poll(() => page.getByRole("main").innerText()).not.toContain(path);
+    expect(await page.getByRole("main").innerText()).not.toMatch(/holder|Held by/u);
+  });
+
+  test("the pages of a ranking have each session once, although their ranks change", async () => {
+    const crowd = await Promise.all(
+      Array.from({ length: 71 }, (_, at) => join(1 + (at % 3), "ranked:hush7")),
+    );
+    const page = await openPage(site, "/clients?filter=digest:ranked");
+    const main = page.getByRole("main");
+    const ids = async () =>
+      (await page.getByRole("rowheader").allInnerTexts()).join().match(/0x\w+/gu) ?? [];
+    await expectText(main, "1 to 50 of 71");
+    await page.getByLabel("Sort by").selectOption("watches");
+    await expectText(main, "1 to 50 of 71");
+    const first: string[] = await ids();
+    const release = await holdCalls(page, "clients");
+    const rest = crowd.filter((client) => !first.includes(idOf(client)));
+    await Promise.all(rest.map((client) => client.exists("/up", { watch: () => undefined })));
+    await page.getByRole("button", { name: "Next" }).click();
+    release();
+    await expectText(main, /This ranking is from.*51 to 71 of 71/su);
+    expect((await ids()).sort()).toEqual(rest.map(idOf).sort());
+    await page.getByRole("button", { name: "Previous" }).click();
+    await expect.poll(async () => (await ids()).slice(0, 21).sort()).toEqual(rest.map(idOf).sort());
+
+    // In a stable order, the last page counts from the end.
+    await page.getByLabel("Sort by").selectOption("session");
+    await expectText(main, "1 to 50 of 71");
+    const ended: string[] = (await ids()).slice(0, 10);
+    await page.getByRole("button", { name: "Next" }).click();
+    await expectText(main, "51 to 71 of 71");
+    await Promise.all(crowd.filter((one) => ended.includes(idOf(one))).map((one) => one.close()));
+    await expectText(main, "41 to 61 of 61");
   });
 
   test("any server ends a global session, and the console finds a local one's server", async () => {

@@ -12,11 +12,14 @@ import {
   PHONE,
   describeInBrowser,
   expectAccessible,
+  expectNotCutOff,
   expectText,
+  holdCalls,
   openPage,
   takePicture,
 } from "./support/browser.ts";
 import { ConsoleProcess } from "./support/console-process.ts";
+import { editConfig } from "./support/edit-config.ts";
 
 const patient = { interval: 200 };
 
@@ -70,8 +73,14 @@ describeInBrowser("the overview", () => {
     const config = { syncLimit: 600, initLimit: 600, "admin.enableServer": true };
     ensemble = await TestEnsemble.layOut(3, { ...config, maxSessionTimeout: 120_000 });
     adminPorts = await findFreePorts(3);
+    // With their client ports in these lines, one server leads the console to the others.
+    const serverLines = ensemble.ids.map((id) => {
+      const { client, quorum, election } = ensemble.member(id).ports;
+      return `server.${id}=127.0.0.1:${quorum}:${election};127.0.0.1:${client}`;
+    });
     for (const id of ensemble.ids) {
       await appendFile(ensemble.member(id).zooCfgPath, `admin.serverPort=${adminPorts[id - 1]}\n`);
+      editConfig(ensemble, id, ...serverLines);
       await ensemble.startServer(id);
     }
     await ensemble.whenLed(ensemble.ids);
@@ -127,6 +136,7 @@ describeInBrowser("the overview", () => {
     await expectAccessible(page);
     await takePicture(page, "load");
     await page.setViewportSize(PHONE.viewport);
+    await expectNotCutOff(region(page, "Clients").locator(".wide"));
     await expectAccessible(page);
     await page.getByRole("link", { name: "Checks" }).click();
     await expectText(region(page, "Findings"), /warning voters.*The loss of host.*Fix: /su);
@@ -134,6 +144,64 @@ describeInBrowser("the overview", () => {
     await expectAccessible(page);
     const answers = await Promise.all([looker.call("load", {}), looker.call("checks", {})]);
     expect(JSON.stringify(answers)).not.toContain("top secret");
+  });
+
+  test("a link of the Load page keeps the focus and its session when the rows move", async () => {
+    const page = await openPage(site, "/load");
+    const sessions = clients.map(({ sessionId }) => formatHex(sessionId));
+    await expect.poll(async () => (await site.call("load", {})).clients.length).toBeGreaterThan(2);
+    const load = await site.call("load", {});
+    const rows = load.clients.filter(({ session }) => sessions.includes(session));
+    let shown = rows;
+    await page.route("**/api/load", (route) => {
+      return route.fulfill({
+        body: `${JSON.stringify({ result: { ...load, clients: shown } })}\n`,
+      });
+    });
+    const links = region(page, "Clients").getByRole("link");
+    const show = async (order: typeof rows): Promise<void> => {
+      shown = order;
+      await expect.poll(() => links.allInnerTexts()).toEqual(order.map(({ session }) => session));
+    };
+    for (const { session } of rows) {
+      await show(rows);
+      await links.filter({ hasText: session }).focus();
+      await show(rows.toReversed());
+      expect(await page.evaluate("document.activeElement.textContent")).toBe(session);
+    }
+  });
+
+  test.for([
+    ["load", "Paths"],
+    ["clients", "Requests/s"],
+    ["settings", "maxSessionTimeout"],
+  ] as const)("the page of %s says that its data is old while it hangs", async ([call, text]) => {
+    const page = await openPage(site, `/${call}`);
+    await page.clock.install();
+    await page.reload();
+    const main = page.getByRole("main");
+    await expectText(main, text);
+    expect(await main.innerText()).not.toContain("out of date");
+    const release = await holdCalls(page, call);
+    const later = async (): Promise<string> => {
+      await page.clock.fastForward(30_000);
+      return main.innerText();
+    };
+    await expect.poll(later).toMatch(/The data below is out of date. Last updated \d/u);
+    release();
+    await expect.poll(() => main.innerText()).not.toContain("out of date");
+  });
+
+  test("an event without an exact time shows since when it may have happened", async () => {
+    const noon = Date.UTC(2026, 0, 2, 12);
+    const event = { id: 1, ms: noon, tone: "bad", text: "Server 9: not running" };
+    const events = [{ ...event, id: 2, earliestMs: noon - 50_000 }, event];
+    const body = `${JSON.stringify({ result: { ...(await view()), events } })}\n`;
+    const page = await openPage(site, "/");
+    await page.route("**/api/overview", (route) => route.fulfill({ body }));
+    const items = region(page, "Events").getByRole("listitem");
+    await expectText(items.first(), /12:00:00.*it happened after 2 Jan 2026, 11:59:10/su);
+    await expectText(items.last(), /12:00:00\s+Server 9: not running$/u);
   });
 
   test("the admin commands refuse bad numbers, and name changed keys without values", async () => {
@@ -165,7 +233,13 @@ describeInBrowser("the overview", () => {
     await page.getByRole("radio", { name: `Server ${target}` }).check();
     await expectAccessible(page);
     expect(await ensemble.whenLed()).toBe(leader);
+    const cancel = page.getByRole("button", { name: "Cancel" });
+    expect(await cancel.count()).toBe(1);
+    const release = await holdCalls(page, "handOver");
     await page.getByRole("button", { name: `Transfer to server ${target}` }).click();
+    await expectText(page.getByRole("dialog"), /does not cancel it\.\s+Close/u);
+    expect(await cancel.count()).toBe(0);
+    release();
     await expectText(row(page, target), "leader");
     expect(await ensemble.whenLed()).toBe(target);
     const moved = `ada transferred leadership from server ${leader} to ${target}`;
@@ -196,6 +270,25 @@ describeInBrowser("the overview", () => {
     const client = await connect(ensemble.connectString([other]));
     await expect.poll(() => rowOf(other), patient).toMatchObject({ problem: null, clients: 1 });
     await client.close();
+  });
+
+  test("advice and new checks leave out a dead server, although -s has only that one", async () => {
+    const [dead] = (await ensemble.followers()) as [number];
+    const lone = await ConsoleProcess.start(ensemble.connectString([dead]));
+    onTestFinished(() => lone.stop());
+    await expect.poll(async () => (await view(lone)).state, patient).toBe("well");
+    const before = await lone.call("checks", {});
+    expect(before.command).toBe(`ensemble doctor -s ${ensemble.connectString([dead])}`);
+    await ensemble.kill(dead);
+    const after = await lone.call("checks", {});
+    expect(after.errors).toBeGreaterThan(before.errors);
+    const others = ensemble.connectString(ensemble.ids.filter((id) => id !== dead));
+    await expect
+      .poll(async () => (await view(lone)).next.at(-1), patient)
+      .toContain(`run 'ensemble doctor -s ${others}'`);
+    expect((await lone.call("checks", {})).command).toBe(`ensemble doctor -s ${others}`);
+    await ensemble.startServer(dead);
+    await ensemble.whenServing();
   });
 
   test("a phone shows a killed leader, its return, and the end of all servers", async () => {

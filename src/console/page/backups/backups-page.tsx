@@ -2,13 +2,13 @@
 import type { JSX } from "preact";
 import type { BackupsView } from "../../api/backups.ts";
 import { useSession } from "../kit/session.ts";
-import { UnavailableReason, Plain, Problem, isUnknown } from "../kit/text.tsx";
+import { UnavailableReason, Plain, Problem, Stale, isUnknown } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 import { Bases, Summary, Warnings } from "./archive-summary.tsx";
 import { RestoreSteps } from "./restore-steps.tsx";
 
 export function BackupsPage(): JSX.Element {
-  const { result: view, failure, reload } = useCall("backups", {}, { everyMs: 5000 });
+  const { result: view, failure, staleSinceMs, reload } = useCall("backups", {}, { everyMs: 5000 });
   return (
     <>
       <Problem of={failure} />
@@ -24,7 +24,7 @@ export function BackupsPage(): JSX.Element {
       )}
       {view && !isUnknown(view) && (
         <>
-          {failure && <p class="note warn">The data below may be out of date.</p>}
+          <Stale sinceMs={staleSinceMs} />
           <Warnings of={view} />
           <div class="backup-columns">
             <div class="stack">

@@ -47,9 +47,9 @@ export function ImportDialog({
   return (
     <Dialog
       title="Import a file"
+      isSent={job.isWriting}
       onClose={onClose}
       onSubmit={comparison ? job.write : job.compare}
-      // Hide Cancel while writing, because an import cannot be cancelled.
       actions={outcome || job.isWriting ? undefined : action}
     >
       <fieldset class="stack" disabled={job.isWriting} hidden={outcome !== undefined}>

@@ -8,12 +8,12 @@ import { Button } from "../kit/button.tsx";
 import { Gaps } from "../kit/gaps.tsx";
 import { Pagination } from "../kit/pagination.tsx";
 import { SearchField } from "../kit/search-field.tsx";
-import { Problem } from "../kit/text.tsx";
-import { useCall } from "../kit/use-call.ts";
+import { Problem, Stale, Time } from "../kit/text.tsx";
 import { EndDialog } from "./end-dialog.tsx";
+import { Holders, useLockAt } from "./holders.tsx";
 import { SessionTable } from "./session-table.tsx";
+import { useSessionPages, type SessionPages } from "./use-session-pages.ts";
 
-const EVERY_MS = 3000;
 /** Debounce time: each filter makes all servers scan their sessions. */
 const DEBOUNCE_MS = 250;
 
@@ -31,23 +31,11 @@ export function ClientsPage({ route }: { readonly route: Route }): JSX.Element {
   const filter = route.query.get("filter") ?? "";
   const [typed, setTyped] = useTypedFilter(filter);
   const [sort, setSort] = useState<SessionOrder>("address");
-  // Pagination cursors are valid for one filter and sort order.
-  const list = JSON.stringify([filter, sort]);
-  const [paging, setPaging] = useState({ list, afters: [] as readonly string[] });
-  const afters = paging.list === list ? paging.afters : [];
   const [plan, setPlan] = useState<ListedSession | null>(null);
   const summary = useRef<HTMLHeadingElement | null>(null);
-  const input = { filter, sort, after: afters.at(-1) ?? "" };
-  const {
-    result: view,
-    failure,
-    isCurrent,
-    reload,
-  } = useCall("clients", input, { everyMs: EVERY_MS });
-  const turn = (step: -1 | 1): void => {
-    if (!isCurrent) return;
-    setPaging({ list, afters: step < 0 ? afters.slice(0, -1) : [...afters, view?.next ?? ""] });
-  };
+  const pages = useSessionPages(filter, sort);
+  const { result: view, failure, reload } = pages;
+  const lock = useLockAt(view?.filteredPath ?? null);
   const showWatchers = (): void => {
     setTyped("");
     setSort("watches");
@@ -72,23 +60,23 @@ export function ClientsPage({ route }: { readonly route: Route }): JSX.Element {
         <SortField sort={sort} onSort={setSort} />
       </div>
       <Problem of={failure} />
-      {view && failure && <p class="weak">The list below may be out of date.</p>}
+      <Stale sinceMs={pages.staleSinceMs} />
       {view && (
         <>
           <Notices view={view} onShowWatchers={showWatchers} />
           <Gaps of={view.gaps} />
+          {lock && <Holders lock={lock} />}
+          {pages.heldMs !== null && (
+            <p class="note">
+              This ranking is from <Time ms={pages.heldMs} />. Only its first page is refreshed.
+            </p>
+          )}
           {view.sessions.length > 0 ? (
-            <SessionTable view={view} sort={sort} onSort={setSort} onEnd={setPlan} />
+            <SessionTable view={view} lock={lock} sort={sort} onSort={setSort} onEnd={setPlan} />
           ) : (
             <p class="weak empty">{emptyText(view)}</p>
           )}
-          <Pagination
-            skipped={afters.length * view.pageSize}
-            shown={isCurrent ? view.sessions.length : 0}
-            total={view.matching}
-            hasNext={view.next !== null}
-            onTurn={turn}
-          />
+          <Footer view={view} pages={pages} />
         </>
       )}
       {plan && <EndDialog session={plan} onClose={() => setPlan(null)} onEnded={ended} />}
@@ -126,6 +114,24 @@ function SortField({
         ))}
       </select>
     </label>
+  );
+}
+
+function Footer({ view, pages }: { view: ClientsView; pages: SessionPages }): JSX.Element {
+  const { skipped, hasNext, isCurrent, turn } = pages;
+  return (
+    <>
+      {view.isRanking && view.next !== null && !hasNext && (
+        <p class="note">The ranking ends here. To see the others, filter or sort by address.</p>
+      )}
+      <Pagination
+        skipped={skipped}
+        shown={isCurrent ? view.sessions.length : 0}
+        total={view.matching}
+        hasNext={hasNext}
+        onTurn={turn}
+      />
+    </>
   );
 }
 

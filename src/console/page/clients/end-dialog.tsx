@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { countOf } from "../../../base/index.ts";
 import { Button } from "../kit/button.tsx";
 import { Dialog } from "../kit/dialog.tsx";
-import { Plain, Problem, announce, isUnknown } from "../kit/text.tsx";
+import { Plain, Problem, Stale, announce, isUnknown } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 import { useCall } from "../kit/use-call.ts";
 import { EphemeralList } from "./ephemeral-list.tsx";
@@ -33,6 +33,7 @@ export function EndDialog({ session, onClose, onEnded }: Props): JSX.Element {
   return (
     <Dialog
       title={`End session ${id}`}
+      isSent={ending.isRunning}
       onClose={onClose}
       onSubmit={() => void end()}
       actions={
@@ -57,6 +58,7 @@ export function EndDialog({ session, onClose, onEnded }: Props): JSX.Element {
           while this client may still act as their holder.
         </p>
       )}
+      {nodes.failure === undefined && <Stale sinceMs={nodes.staleSinceMs} />}
       <EphemeralList asked={nodes} />
       <Problem of={ending.failure} />
     </Dialog>

@@ -3,13 +3,17 @@ import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { countOf, formatCount, formatDuration } from "../../../base/index.ts";
 import type { ClientsView, SessionOrder, ListedSession } from "../../api/clients.ts";
+import type { RecipeView } from "../../api/recipes.ts";
 import { Button } from "../kit/button.tsx";
 import { Plain } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 import { EphemeralList } from "./ephemeral-list.tsx";
+import { roleIn } from "./holders.tsx";
 
 interface Props {
   readonly view: ClientsView;
+  /** The lock that the filter names. */
+  readonly lock: RecipeView | null;
   readonly sort: SessionOrder;
   readonly onSort: (order: SessionOrder) => void;
   readonly onEnd: (session: ListedSession) => void;
@@ -17,7 +21,7 @@ interface Props {
 
 const COLUMN_COUNT = 10;
 
-export function SessionTable({ view, sort, onSort, onEnd }: Props): JSX.Element {
+export function SessionTable({ view, lock, sort, onSort, onEnd }: Props): JSX.Element {
   const heading = (title: string, order: SessionOrder, isNumeric = true): JSX.Element => {
     const direction = isNumeric && order !== "server" ? "descending" : "ascending";
     return (
@@ -52,14 +56,16 @@ export function SessionTable({ view, sort, onSort, onEnd }: Props): JSX.Element 
       </thead>
       <tbody>
         {view.sessions.map((session) => (
-          <Row key={session.id} session={session} view={view} onEnd={onEnd} />
+          <Row key={session.id} session={session} view={view} lock={lock} onEnd={onEnd} />
         ))}
       </tbody>
     </table>
   );
 }
 
-function Row(props: { session: ListedSession } & Pick<Props, "view" | "onEnd">): JSX.Element {
+function Row(
+  props: { session: ListedSession } & Pick<Props, "view" | "lock" | "onEnd">,
+): JSX.Element {
   const { session, view, onEnd } = props;
   const { id, identities, ephemerals, watches, perSecond, timeoutMs, lastOperation } = session;
   const [chosen, setChosen] = useState<boolean | null>(null);
@@ -69,10 +75,7 @@ function Row(props: { session: ListedSession } & Pick<Props, "view" | "onEnd">):
   return (
     <>
       <tr class={isOpen ? "is-open" : undefined}>
-        <th scope="row" class="mono">
-          {id} {session.isLocal && <span class="badge">local</span>}{" "}
-          {id === view.own && <span class="badge accent">this console</span>}
-        </th>
+        <Name session={session} own={view.own} role={roleIn(props.lock, id)} />
         <td class="client-address">
           <Address session={session} isComplete={view.isComplete} />
         </td>
@@ -125,6 +128,21 @@ function Row(props: { session: ListedSession } & Pick<Props, "view" | "onEnd">):
       </tr>
       {isOpen && <Nodes session={session} />}
     </>
+  );
+}
+
+function Name(props: {
+  session: ListedSession;
+  own: string | null;
+  role: string | null;
+}): JSX.Element {
+  const { session, own, role } = props;
+  return (
+    <th scope="row" class="mono">
+      {session.id} {session.isLocal && <span class="badge">local</span>}{" "}
+      {role !== null && <span class="badge good">{role}</span>}{" "}
+      {session.id === own && <span class="badge accent">this console</span>}
+    </th>
   );
 }
 

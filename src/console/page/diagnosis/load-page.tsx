@@ -6,7 +6,7 @@ import type { LoadView, RatesView } from "../../api/diagnosis.ts";
 import { hrefOf } from "../kit/address.ts";
 import { Checkbox } from "../kit/checkbox.tsx";
 import { Metrics, orNull } from "../kit/metrics.tsx";
-import { Plain, Problem } from "../kit/text.tsx";
+import { Plain, Problem, Stale } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 
 /** The call itself takes a second. */
@@ -22,13 +22,15 @@ const RATES = [
 
 export function LoadPage(): JSX.Element {
   const [isPaused, setPaused] = useState(false);
-  const { result: load, failure } = useCall("load", isPaused ? null : {}, { everyMs: PAUSE_MS });
+  const asked = useCall("load", isPaused ? null : {}, { everyMs: PAUSE_MS });
+  const { result: load, failure } = asked;
   if (failure !== undefined) return <Problem of={failure} />;
   if (load === undefined) return <p class="card weak">Measuring…</p>;
   const { total, serving, servers, sampled, unknown } = load;
   const known = serving > 0;
   return (
     <>
+      <Stale sinceMs={asked.staleSinceMs} />
       <section class="card stack" aria-label="Total">
         <div class="row">
           <Metrics
@@ -52,8 +54,22 @@ export function LoadPage(): JSX.Element {
         ))}
       </section>
       {load.tenants.length > 0 && <TenantTable tenants={load.tenants} />}
-      <RateTable title="Paths" heading="Path" rows={load.paths} name={namePath} />
-      <RateTable title="Clients" heading="Client" rows={load.clients} name={nameClient} />
+      <RateTable
+        title="Paths"
+        heading="Path"
+        rows={load.paths}
+        keyOf={({ path }) => path}
+        name={namePath}
+      />
+      <RateTable
+        title="Clients"
+        heading="Client"
+        rows={load.clients}
+        keyOf={({ server, address, session, tenant }) =>
+          [server, address, session, tenant].join(" ")
+        }
+        name={nameClient}
+      />
     </>
   );
 }
@@ -77,18 +93,27 @@ function nameClient(client: LoadView["clients"][number]): JSX.Element {
   );
 }
 
-const TENANT_COLUMNS = ["Quota", "Time share", "Sessions", "Requests/s", "Delayed/s", "Errors/s"];
+type TenantColumn = readonly [string, (row: LoadView["tenants"][number]) => ComponentChildren];
+
+const TENANT_COLUMNS: readonly TenantColumn[] = [
+  ["Quota", ({ isFull, quota }) => (isFull ? <strong class="bad">{quota}</strong> : quota)],
+  ["Time share", ({ time }) => time],
+  ["Sessions", ({ sessions }) => formatCount(sessions)],
+  ["Requests/s", ({ requests }) => formatCount(requests)],
+  ["Delayed/s", ({ delayed }) => formatCount(delayed)],
+  ["Errors/s", formatErrors],
+];
 
 function TenantTable({ tenants }: Pick<LoadView, "tenants">): JSX.Element {
   return (
     <section class="card stack" aria-label="Tenants">
       <h2>Tenants</h2>
       <div class="wide" tabIndex={0}>
-        <table class="load-table load-tenants">
+        <table class="load-table labelled">
           <thead>
             <tr>
               <th>Tenant</th>
-              {TENANT_COLUMNS.map((title) => (
+              {TENANT_COLUMNS.map(([title]) => (
                 <th class="number">{title}</th>
               ))}
             </tr>
@@ -99,14 +124,11 @@ function TenantTable({ tenants }: Pick<LoadView, "tenants">): JSX.Element {
                 <th scope="row" class="mono">
                   <Plain text={row.name} />
                 </th>
-                <td class="number">
-                  {row.isFull ? <strong class="bad">{row.quota}</strong> : row.quota}
-                </td>
-                <td class="number">{row.time}</td>
-                {[row.sessions, row.requests, row.delayed].map((count) => (
-                  <td class="number">{formatCount(count)}</td>
+                {TENANT_COLUMNS.map(([title, show]) => (
+                  <td class="number" data-label={title}>
+                    {show(row)}
+                  </td>
                 ))}
-                <td class="number">{formatErrors(row)}</td>
               </tr>
             ))}
           </tbody>
@@ -121,15 +143,16 @@ function RateTable<Row extends RatesView>(props: {
   readonly title: string;
   readonly heading: string;
   readonly rows: readonly Row[];
+  readonly keyOf: (row: Row) => string;
   readonly name: (row: Row) => ComponentChildren;
 }): JSX.Element {
-  const { title, heading, rows, name } = props;
+  const { title, heading, rows, keyOf, name } = props;
   return (
     <section class="card stack" aria-label={title}>
       <h2>{title}</h2>
       {rows.length === 0 && <p class="weak">No activity in the last second.</p>}
       <div class="wide" tabIndex={0} hidden={rows.length === 0}>
-        <table class="load-table">
+        <table class="load-table labelled">
           <thead>
             <tr>
               <th>{heading}</th>
@@ -141,14 +164,18 @@ function RateTable<Row extends RatesView>(props: {
           </thead>
           <tbody>
             {rows.map((row) => (
-              <tr>
+              <tr key={keyOf(row)}>
                 <th scope="row" class="mono">
                   {name(row)}
                 </th>
-                {RATES.map(([, key, format]) => (
-                  <td class="number">{orDash(row[key], format)}</td>
+                {RATES.map(([rate, key, format]) => (
+                  <td class="number" data-label={rate}>
+                    {orDash(row[key], format)}
+                  </td>
                 ))}
-                <td class="number">{formatErrors(row)}</td>
+                <td class="number" data-label="Errors/s">
+                  {formatErrors(row)}
+                </td>
               </tr>
             ))}
           </tbody>

@@ -10,9 +10,12 @@ interface Props {
   readonly onSubmit?: () => void;
   /** The buttons beside Cancel. */
   readonly actions?: ComponentChildren;
+  /** True while its change is in progress. The console completes a change that it has received. */
+  readonly isSent?: boolean;
 }
 
-export function Dialog({ title, children, onClose, onSubmit, actions }: Props): JSX.Element {
+export function Dialog(props: Props): JSX.Element {
+  const { title, children, onClose, onSubmit, actions, isSent = false } = props;
   const dialog = useRef<HTMLDialogElement | null>(null);
   const id = useId();
   useLayoutEffect(() => {
@@ -29,8 +32,13 @@ export function Dialog({ title, children, onClose, onSubmit, actions }: Props): 
       <form class="stack" onSubmit={submit}>
         <h2 id={id}>{title}</h2>
         {children}
+        {isSent && (
+          <p class="weak" role="status">
+            The change is in progress. Closing this dialog does not cancel it.
+          </p>
+        )}
         <div class="row actions">
-          <Button onClick={onClose}>{actions === undefined ? "Close" : "Cancel"}</Button>
+          <Button onClick={onClose}>{actions === undefined || isSent ? "Close" : "Cancel"}</Button>
           {actions}
         </div>
       </form>

@@ -36,6 +36,16 @@ export function Problem({ of }: { readonly of: Failure | undefined }): JSX.Eleme
   );
 }
 
+/** Warns that the data below is old, if a call has a `staleSinceMs`. */
+export function Stale({ sinceMs }: { readonly sinceMs: number | null }): JSX.Element | null {
+  if (sinceMs === null) return null;
+  return (
+    <p class="note warn" role="status">
+      The data below is out of date. Last updated <Time ms={sinceMs} />.
+    </p>
+  );
+}
+
 /** Shows a timestamp in the browser's time zone, or as a relative time. */
 export function Time({ ms, ago = false }: { readonly ms: number; ago?: boolean }): JSX.Element {
   const date = new Date(ms);

@@ -8,11 +8,22 @@ export interface CallState<Value> {
   readonly result: Value | undefined;
   /** True if the result belongs to the present input. */
   readonly isCurrent: boolean;
+  /** When the result arrived, if its refresh has failed or is overdue; otherwise null. */
+  readonly staleSinceMs: number | null;
   readonly failure: Failure | undefined;
   readonly reload: () => void;
 }
 
+interface State<Value> {
+  readonly result?: Value;
+  readonly key?: string;
+  readonly arrivedMs?: number;
+  readonly failure?: Failure;
+}
+
 const RETRY_MS = 1000;
+/** A call takes a few seconds at most, so a longer silence means that something hangs. */
+const OVERDUE_MS = 10_000;
 const transientCodes: readonly Failure["code"][] = ["notServing", "unreachable", "notLoggedIn"];
 
 /**
@@ -28,9 +39,7 @@ export function useCall<Name extends CallName>(
   { everyMs }: { readonly everyMs?: number } = {},
 ): CallState<Result<Name>> {
   const key = JSON.stringify([name, input]);
-  const [state, setState] = useState<{ result?: Result<Name>; key?: string; failure?: Failure }>(
-    {},
-  );
+  const [state, setState] = useState<State<Result<Name>>>({});
   const [reloads, setReloads] = useState(0);
   useEffect(() => {
     if (input === null) return undefined;
@@ -41,7 +50,7 @@ export function useCall<Name extends CallName>(
       let pauseMs = everyMs;
       try {
         for await (const result of request(name, input, signal)) {
-          if (!signal.aborted) setState({ result, key });
+          if (!signal.aborted) setState({ result, key, arrivedMs: Date.now() });
         }
       } catch (error) {
         const failure = Failure.of(error);
@@ -68,6 +77,25 @@ export function useCall<Name extends CallName>(
       document.removeEventListener("visibilitychange", restart);
     };
   }, [key, everyMs, reloads]);
-  const { result, failure } = state;
-  return { result, failure, isCurrent: state.key === key, reload: () => setReloads((n) => n + 1) };
+  const { result, failure, arrivedMs = null } = state;
+  const isOverdue = useIsOverdue(arrivedMs, input === null ? undefined : everyMs);
+  return {
+    result,
+    failure,
+    isCurrent: state.key === key,
+    staleSinceMs: isOverdue || failure !== undefined ? arrivedMs : null,
+    reload: () => setReloads((n) => n + 1),
+  };
+}
+
+/** True if a repeated call has had no result for too long, as in a tab that was hidden. */
+function useIsOverdue(arrivedMs: number | null, everyMs: number | undefined): boolean {
+  const [overdue, setOverdue] = useState<number>();
+  useEffect(() => {
+    if (arrivedMs === null || everyMs === undefined) return undefined;
+    const leftMs = arrivedMs + everyMs + OVERDUE_MS - Date.now();
+    const timer = setTimeout(() => setOverdue(arrivedMs), leftMs);
+    return () => clearTimeout(timer);
+  }, [arrivedMs, everyMs]);
+  return overdue === arrivedMs;
 }

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { OverviewView } from "../../api/overview.ts";
 import { Button } from "../kit/button.tsx";
-import { Plain } from "../kit/text.tsx";
+import { Plain, Time } from "../kit/text.tsx";
 
 interface Props {
   readonly view: Pick<OverviewView, "events" | "hasMoreEvents">;
@@ -17,10 +17,18 @@ export function EventSection({ view, onMore }: Props): JSX.Element {
         <p class="weak">No events yet.</p>
       ) : (
         <ol class="overview-events">
-          {view.events.map(({ id, ms, tone, text }) => (
+          {view.events.map(({ id, ms, earliestMs, tone, text }) => (
             <li key={id} data-tone={tone}>
               <Timestamp date={new Date(ms)} />
-              <Plain text={text} />
+              <span>
+                <Plain text={text} />
+                {earliestMs !== undefined && (
+                  <span class="weak">
+                    {" "}
+                    (noticed then; it happened after <Time ms={earliestMs} />)
+                  </span>
+                )}
+              </span>
             </li>
           ))}
         </ol>

@@ -46,6 +46,7 @@ function Confirmation(props: { choice: HandOverChoice; onClose: () => void }): J
   return (
     <Dialog
       title="Transfer leadership"
+      isSent={isRunning}
       onClose={props.onClose}
       onSubmit={() => void handOver()}
       actions={
@@ -58,7 +59,7 @@ function Confirmation(props: { choice: HandOverChoice; onClose: () => void }): J
         Server {leader} becomes a follower. Requests pause briefly. Sessions and watches are
         preserved.
       </p>
-      <fieldset class="overview-targets">
+      <fieldset class="overview-targets" disabled={isRunning}>
         <legend>New leader</legend>
         {targets.map(({ id, hindrance: blocker }) => (
           <label key={id}>

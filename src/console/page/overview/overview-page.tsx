@@ -1,6 +1,6 @@
 /** The Overview page: ensemble health, recent events and next steps. */
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { capitalise } from "../../../base/index.ts";
 import type { OverviewView } from "../../api/overview.ts";
 import { Plain, Problem, Time } from "../kit/text.tsx";
@@ -14,8 +14,6 @@ import { TenantSection } from "./tenant-section.tsx";
 
 const INITIAL_EVENTS = 10;
 const EVENTS_MORE = 50;
-/** A poll takes a few seconds at most, so a longer silence means that the network hangs. */
-const STALE_AFTER_MS = 15_000;
 
 const states = {
   well: ["good", "Healthy"],
@@ -26,8 +24,9 @@ const states = {
 
 export function OverviewPage(): JSX.Element {
   const [events, setEvents] = useState(INITIAL_EVENTS);
-  const { result: view, failure, reload } = useCall("overview", { events }, { everyMs: 1000 });
-  const isStale = useIsStale(view) || failure !== undefined;
+  const asked = useCall("overview", { events }, { everyMs: 1000 });
+  const { result: view, failure, reload } = asked;
+  const isStale = asked.staleSinceMs !== null;
   if (view === undefined) {
     return failure ? <Problem of={failure} /> : <p class="card weak">Loading…</p>;
   }
@@ -63,16 +62,6 @@ export function OverviewPage(): JSX.Element {
       </div>
     </div>
   );
-}
-
-/** True if a value has stayed the same for too long, as in a tab that was hidden. */
-function useIsStale(value: unknown): boolean {
-  const [old, setOld] = useState<unknown>(null);
-  useEffect(() => {
-    const timer = setTimeout(() => setOld(value), STALE_AFTER_MS);
-    return () => clearTimeout(timer);
-  }, [value]);
-  return old === value;
 }
 
 function NextSteps({ steps }: { readonly steps: OverviewView["next"] }): JSX.Element {

@@ -12,8 +12,8 @@ export function TenantSection(
   return (
     <section class="card stack">
       <h2>Tenants</h2>
-      <div class="overview-tenants" role="region" aria-label="Tenants" tabIndex={0}>
-        <table>
+      <div class="overview-tenants wide" role="region" aria-label="Tenants" tabIndex={0}>
+        <table class="labelled">
           <thead>
             <tr>
               {heading.map((title) => (
@@ -23,9 +23,9 @@ export function TenantSection(
           </thead>
           <tbody>
             {rows.map((row) => (
-              <tr class={full.has(row[0] ?? "") ? "bad" : undefined}>
-                {row.map((text) => (
-                  <td>
+              <tr key={row[0]} class={full.has(row[0] ?? "") ? "bad" : undefined}>
+                {row.map((text, column) => (
+                  <td data-label={column === 0 ? undefined : heading[column]}>
                     <Plain text={text} />
                   </td>
                 ))}

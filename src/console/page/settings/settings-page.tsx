@@ -8,7 +8,7 @@ import { Checkbox } from "../kit/checkbox.tsx";
 import { Gaps } from "../kit/gaps.tsx";
 import { Pagination } from "../kit/pagination.tsx";
 import { SearchField } from "../kit/search-field.tsx";
-import { Problem } from "../kit/text.tsx";
+import { Problem, Stale } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 import { SettingRow, Warning, awaitsRestart } from "./setting-row.tsx";
 
@@ -16,11 +16,11 @@ const EVERY_MS = 10_000;
 const PAGE_SIZE = 50;
 
 export function SettingsPage(): JSX.Element {
-  const { result: view, failure } = useCall("settings", {}, { everyMs: EVERY_MS });
+  const { result: view, failure, staleSinceMs } = useCall("settings", {}, { everyMs: EVERY_MS });
   return (
     <>
       <Problem of={failure} />
-      {view && failure && <p class="weak">The settings below may be out of date.</p>}
+      <Stale sinceMs={staleSinceMs} />
       {view ? <Keys view={view} /> : !failure && <p class="card weak">Loading…</p>}
       {view && view.risks.length > 0 && (
         <section class="card stack" aria-labelledby="safety-report">

@@ -102,6 +102,7 @@ function AclDialog({ path, opened, present, onSaved, onClose }: DialogProps): JS
           ACL of <Plain text={path} />
         </>
       }
+      isSent={isRunning}
       onClose={onClose}
       onSubmit={() => void save(read)}
       actions={

@@ -30,6 +30,7 @@ export function CreateDialog(props: { parent: string; onClose: () => void }): JS
           New child of <Plain text={props.parent} />
         </>
       }
+      isSent={creating.isRunning}
       onClose={props.onClose}
       onSubmit={() => void create()}
       actions={

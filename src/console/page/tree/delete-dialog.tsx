@@ -52,6 +52,7 @@ export function DeleteDialog({
           Delete <Plain text={path} />
         </>
       }
+      isSent={deleting.isRunning}
       onClose={onClose}
       onSubmit={() => void remove()}
       actions={

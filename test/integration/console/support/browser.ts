@@ -80,6 +80,24 @@ export async function expectAccessible(page: Page): Promise<void> {
   expect(width).toBeLessThanOrEqual(page.viewportSize()?.width ?? 0);
 }
 
+/** Checks that no part of an element lies beyond its edge, where it would need scrolling. */
+export async function expectNotCutOff(element: Locator): Promise<void> {
+  const hiddenPx = await element.evaluate((it: { scrollWidth: number; clientWidth: number }) => {
+    return it.scrollWidth - it.clientWidth;
+  });
+  expect(hiddenPx).toBe(0);
+}
+
+/** Keeps a page's calls of one name from the console. The returned function lets them through. */
+export async function holdCalls(page: Page, name: string): Promise<() => void> {
+  const { promise, resolve } = Promise.withResolvers<undefined>();
+  await page.route(`**/api/${name}`, async (route) => {
+    await promise;
+    await route.continue();
+  });
+  return () => resolve(undefined);
+}
+
 /** Writes a picture for the manual, if ENSEMBLE_SCREENSHOTS names the folder. */
 export async function takePicture(page: Page, name: string): Promise<void> {
   const folder = process.env["ENSEMBLE_SCREENSHOTS"];
