@@ -51,6 +51,7 @@ const BACKUP =
 const OWN_ENTRIES = [
   "admin/actions/index",
   "auth/kerberos/index",
+  "cli/(exit-code|program)",
   "client/walk-subtree",
   "config/keys/index",
   "console/(kubernetes/index|read-page)",
@@ -61,7 +62,7 @@ const OWN_ENTRIES = [
   "operator/in-pod/(answer-probes|prepare-for-recovery)",
   "server/tls/store",
   "subtree/mirror/index",
-  "system/((cron|files|http|ports|process|watchdog)/index|files/(user-files|explain-denial)|installation|node-floor|process/(collections|last-words|read-variable)|server-commands)",
+  "system/((cron|files|http|ports|process|watchdog)/index|files/(user-files|explain-denial)|installation|node-floor|process/(collections|last-words|read-variable|winston-logger)|server-commands)",
   "testing/supervisor/index",
 ];
 

@@ -147,7 +147,7 @@ ${describeClientApi()}
 writePage("backup-resources.md", `${backupsHeading}${describeKinds(BACKUP_KINDS)}`);
 writePage("chart-values.md", chartValues);
 writePage("client-api.md", clientApi);
-writePage("commands.md", await describeProgram(createIdleProgram()));
+writePage("commands.md", await describeProgram(await createIdleProgram()));
 writePage("configuration.md", `${configurationHeading}${describeConfigKeys()}`);
 writePage("ensemble.md", `${ensembleHeading}${describeEnsembleApi()}`);
 writePage("ensemble-tenant.md", `${tenantHeading}${describeKinds([TENANT_KIND])}`);

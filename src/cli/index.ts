@@ -1,15 +1,13 @@
-/** Public API of `cli/`: the program with all its commands. */
+/** Public API of `cli/`: single commands, for tests and the manual. See also `program.ts`. */
 export { registerBackup } from "./backup/command.ts";
 export { registerBlame } from "./blame/command.ts";
 export { registerCompletion } from "./completion/command.ts";
 export { registerDecrypt } from "./decrypt/command.ts";
 export { registerDocs } from "./docs/command.ts";
 export { registerDoctor } from "./doctor/command.ts";
-export { exitCodeOf } from "./exit-code.ts";
 export { registerInspect } from "./inspect/command.ts";
 export { describeProgram } from "./manual/command.ts";
 export { registerMirror } from "./mirror/command.ts";
-export { createPlugin, createProgram } from "./program.ts";
 export { registerRecover } from "./recover/command.ts";
 export { registerRestore } from "./restore/command.ts";
 export { registerRunbook } from "./runbook/command.ts";

@@ -10,8 +10,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { basename } from "node:path";
 import { inspect } from "node:util";
 import { CommanderError } from "commander";
-import { hideSecrets, markHidden } from "../base/index.ts";
-import { exitCodeOf, createPlugin, createProgram } from "../cli/index.ts";
+import { hideSecrets, markHidden, type Logger } from "../base/index.ts";
+import { exitCodeOf } from "../cli/exit-code.ts";
+import { createPlugin, createProgram } from "../cli/program.ts";
 import { explainDenial } from "../system/files/explain-denial.ts";
 import { serverClock, systemTimers } from "../system/index.ts";
 import { commandOf, manifest, quickstartFile } from "../system/installation.ts";
@@ -24,7 +25,6 @@ import {
   onStopSignal,
   StandardStreams,
   tuneEngine,
-  createWinstonLogger,
 } from "../system/process/index.ts";
 import type { ClosableLogger, LoggerOptions } from "../system/process/index.ts";
 import { SERVER_COMMANDS } from "../system/server-commands.ts";
@@ -60,7 +60,7 @@ async function main(): Promise<void> {
   shortenClientWarnings();
   let describeServer = (): string => "";
   const isPlugin = basename(process.argv[1] ?? "").startsWith("kubectl-ensemble");
-  const program = (isPlugin ? createPlugin : createProgram)({
+  const program = await (isPlugin ? createPlugin : createProgram)({
     stdin: process.stdin,
     stdout: process.stdout,
     stderr: process.stderr,
@@ -129,7 +129,8 @@ function reload(): void {
   started.promise.then((server) => server.reload()).catch(() => undefined);
 }
 
-function createLogger({ file, level }: Omit<LoggerOptions, "isTerminal">): ClosableLogger {
+async function createLogger({ file, level }: Omit<LoggerOptions, "isTerminal">): Promise<Logger> {
+  const { createWinstonLogger } = await import("../system/process/winston-logger.ts");
   const isTerminal = process.stderr.isTTY;
   const logger = createWinstonLogger({ file, level, isTerminal });
   if (loggers.length === 0 && SERVER_COMMANDS.includes(commandName)) {

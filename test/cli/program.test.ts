@@ -23,7 +23,7 @@ function wordsOf(line: string): string[] {
 
 /** Parses a command line. Returns the command that would run, or the parser's complaint. */
 async function parse(words: readonly string[]): Promise<{ text: string; exitCode?: number }> {
-  const program = createIdleProgram();
+  const program = await createIdleProgram(words);
   let text = "";
   for (const command of [program, ...allBelow(program)]) {
     const write = (more: string): void => void (text += more);
@@ -40,7 +40,7 @@ async function parse(words: readonly string[]): Promise<{ text: string; exitCode
   return { text };
 }
 
-const commands = allBelow(createIdleProgram()).filter((each) => !each.name().startsWith("__"));
+const commands = allBelow(await createIdleProgram()).filter((each) => !each.name().startsWith("__"));
 
 describe.each(commands.map((command) => [nameOf(command), command] as const))(
   "%s",

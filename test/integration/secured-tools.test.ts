@@ -248,6 +248,6 @@ test("an ensemble without findings keeps all its tools", async () => {
   for (const name of copies) expect(statSync(site.file(name)).mode & 0o077, name).toBe(0);
   expect(readFileSync(site.file("past.jsonl"), "utf8")).toContain("CN=admin");
   const isUsed = (name: string) => tools.lines.some((line) => `${line} `.startsWith(`${name} `));
-  const all = namesOf(createIdleProgram());
+  const all = namesOf(await createIdleProgram());
   expect(all.filter((name) => !NO_TOOLS.test(name) && !isUsed(name))).toEqual([]);
 });

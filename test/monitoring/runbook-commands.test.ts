@@ -21,7 +21,7 @@ function pick(pattern: RegExp): string[] {
 
 test.each(pick(/^((?:kubectl )?ensemble [^|]*)/u))("the program accepts: %s", async (line) => {
   const parsed = new Error("The action would run now");
-  const program = createIdleProgram().hook("preAction", () => {
+  const program = (await createIdleProgram()).hook("preAction", () => {
     throw parsed;
   });
   // The plugin's commands are also those of `ensemble kubectl`.

@@ -9,7 +9,7 @@ export async function runClusterConsole(flags: ConsoleFlags, deps: ConsoleDeps):
   const cluster = Cluster.open({}, deps.env);
   const lacks = deniedByFlags(flags);
   const gate = new ClusterAuthorizer({ cluster, namespaces, lacks, clock: deps.clock });
-  const logger = deps.createLogger({ file: null, level: "info" });
+  const logger = await deps.createLogger({ file: null, level: "info" });
   const onListening = ({ href }: URL): void => void deps.stdout.write(`Console: ${href}\n`);
   try {
     await serveConsole({ gate, logger, onListening }, flags, deps);

@@ -25,7 +25,7 @@ export async function serveEnsemble(
     file === undefined ? (given ?? randomBytes(24).toString("base64url")) : readToken(file);
   const lacks = { ...caller.lacks, ...deniedByFlags(flags) };
   const gate = createTokenAuthorizer(token, { ensemble, caller: { ...caller, lacks } });
-  const logger = deps.createLogger({ file: null, level: "info" });
+  const logger = await deps.createLogger({ file: null, level: "info" });
   const onListening = ({ href }: URL): void => {
     // Browsers do not send a fragment, so the token is in no log of a proxy.
     deps.stdout.write(`Console: ${href}${file === undefined ? `#token=${token}` : ""}\n`);

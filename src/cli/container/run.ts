@@ -39,10 +39,10 @@ export async function runContainer(
     flags,
   );
   const level = (hasLevel ? undefined : prepared.logLevel) ?? flags.logLevel;
-  const logger = deps.createLogger({ file: flags.logFile ?? null, level });
+  const logger = await deps.createLogger({ file: flags.logFile ?? null, level });
   // Bitnami's chart logs only errors, but ignored settings must still be reported.
   const warningLogger =
-    level === "error" ? deps.createLogger({ file: null, level: "warn" }) : logger;
+    level === "error" ? await deps.createLogger({ file: null, level: "warn" }) : logger;
   logger.info("Configuration is ready", { file, like });
   for (const { code, message: warning } of warnings) {
     warningLogger.warn("Configuration", { warning, code });

@@ -49,7 +49,7 @@ export async function runConsole(
   const check = acceptToken(token);
   const { gate, path, readConsolePage, close } =
     (await tryRelay(target, check, flags, deps)) ?? (await openLocal(target, check, flags, deps));
-  const logger = deps.createLogger({ file: null, level: "info" });
+  const logger = await deps.createLogger({ file: null, level: "info" });
   const onListening = ({ origin }: URL): void => {
     deps.stdout.write(`Console: ${origin}${path}#token=${token}\n`);
   };

@@ -84,7 +84,7 @@ async function runMember(
   deps: MemberDeps,
 ): Promise<void> {
   const stopWanted = whenStopRequested(flags, deps);
-  const logger = deps.createLogger({ file: flags.logFile ?? null, level: flags.logLevel });
+  const logger = await deps.createLogger({ file: flags.logFile ?? null, level: flags.logLevel });
   const home = await findHome(flags.config, { id, pod: flags.name });
   const stopping = new AbortController();
   void stopWanted.then(() => stopping.abort());

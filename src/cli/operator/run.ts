@@ -4,8 +4,8 @@ import type { OperatorDeps, OperatorFlags } from "./operator-options.ts";
 
 /** Resolves after a requested stop; rejects when the operator cannot continue. */
 export async function runOperator(flags: OperatorFlags, deps: OperatorDeps): Promise<void> {
-  const logger = deps.createLogger({ file: null, level: flags.logLevel });
   const stopWanted = new Promise<void>((resolve) => deps.onStopSignal(resolve));
+  const logger = await deps.createLogger({ file: null, level: flags.logLevel });
   const { namespace: namespaces, ...cluster } = flags;
   const [firstNamespace = "default"] = namespaces;
   const leaseNamespace = flags.leaseNamespace ?? deps.podNamespace ?? firstNamespace;

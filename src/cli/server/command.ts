@@ -75,7 +75,7 @@ async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Pr
     return;
   }
   const stopWanted = whenStopRequested(flags, deps);
-  const logger = deps.createLogger({ file: flags.logFile ?? null, level: flags.logLevel });
+  const logger = await deps.createLogger({ file: flags.logFile ?? null, level: flags.logLevel });
   await serve({ config, logger, stopWanted, readConfig }, deps);
 }
 

@@ -42,7 +42,7 @@ export interface ServeDeps {
   readonly createLogger: (options: {
     readonly file: string | null;
     readonly level: string;
-  }) => Logger;
+  }) => Promise<Logger>;
   /** Calls the handler at each Ctrl-C or SIGTERM from now on. */
   readonly onStopSignal: (handler: () => void) => void;
   /** Calls the handler when standard input ends. */

@@ -83,7 +83,7 @@ async function startForeground(file: string, deps: ZkServerDeps): Promise<void> 
   const config = readConfig();
   const other = await describeRunning(config);
   if (other !== null) throw new EnsembleError("refused", `Cannot start: ${other}`);
-  const logger = deps.createLogger({ file: null, level: "info" });
+  const logger = await deps.createLogger({ file: null, level: "info" });
   await serve({ config, logger, stopWanted, readConfig }, deps);
 }
 

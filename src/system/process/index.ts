@@ -5,4 +5,4 @@ export { onRelayedSignal } from "./relayed-signals.ts";
 export { behaveAsServer, hideExperimentalWarnings, onStopSignal } from "./server-process.ts";
 export { StandardStreams } from "./standard-streams.ts";
 export { tuneEngine } from "./tune-engine.ts";
-export { createWinstonLogger, type ClosableLogger, type LoggerOptions } from "./winston-logger.ts";
+export type { ClosableLogger, LoggerOptions } from "./winston-logger.ts";

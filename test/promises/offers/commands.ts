@@ -40,7 +40,7 @@ export const keepsWord: Keeps = (recorded, later) => {
 
 async function readDefinitions(version: Version): Promise<Facts> {
   const { createIdleProgram } = await load<typeof Idle>(version, "src/cli/idle-program.ts");
-  return describeCommand(createIdleProgram(), "ensemble");
+  return describeCommand(await createIdleProgram(), "ensemble");
 }
 
 async function readShellHelp({ version, server }: Site): Promise<[string, string[]][]> {

@@ -4,7 +4,8 @@ import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
 import { nullLogger } from "../../../src/base/index.ts";
 import { exitCodeOf } from "../../../src/cli/exit-code.ts";
-import { createProgram, type ProgramDeps } from "../../../src/cli/program.ts";
+import type { ProgramDeps } from "../../../src/cli/program-deps.ts";
+import { createProgram } from "../../../src/cli/program.ts";
 import { commandOf, manifest } from "../../../src/system/installation.ts";
 import { systemTimers } from "../../../src/system/timers.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";
@@ -39,12 +40,12 @@ async function run(args: readonly string[], options: RunOptions = {}): Promise<C
     self: commandOf("ensemble"),
     watchdog: commandOf("watchdog"),
     descriptors: [],
-    createLogger: () => nullLogger,
+    createLogger: () => Promise.resolve(nullLogger),
     onRelayedSignal: () => undefined,
     onStopSignal: () => undefined,
     setExitCode: (code) => (result.exitCode = code),
   };
-  const program = createProgram(deps as ProgramDeps);
+  const program = await createProgram(deps as ProgramDeps);
   const redirect = (command: Command): void => {
     command.configureOutput({
       writeOut: (text) => (result.stdout += text),
