@@ -66,8 +66,8 @@ const SOURCES: Readonly<Record<string, readonly (string | number)[]>> = {
     "kube/json-lines LINE_LENGTH_MAX",
   ],
   "a value in gzip": ["console/page/tree/value-forms DECOMPRESSED_BYTES_MAX"],
-  "`zoo.cfg`": ["config/load-server-config CONFIG_FILE_BYTES_MAX"],
-  "`java.env`": ["config/load-server-config CONFIG_FILE_BYTES_MAX"],
+  "`zoo.cfg`": ["config/read-text-file CONFIG_FILE_BYTES_MAX"],
+  "`java.env`": ["config/read-text-file CONFIG_FILE_BYTES_MAX"],
   "stores,": ["system/files/user-files USER_FILE_BYTES_MAX"],
   "the includes": [
     "auth/kerberos/krb5-conf FILES_MAX",

@@ -12,7 +12,6 @@ import {
 } from "../client/index.ts";
 import type { ClientOptions, ServerAddress, TlsOptions } from "../client/index.ts";
 import { escapeLine } from "../system/index.ts";
-import { askServer } from "./ask-word.ts";
 import { RESPONSE_TIMEOUT_MS, type AskOptions } from "./member.ts";
 
 const BYTES_MAX = 1024 ** 3;
@@ -69,6 +68,8 @@ export async function explainNoServer(
 
 /** Returns the state of a server, as text that follows its name. */
 async function stateOf(server: ServerAddress, tls?: TlsOptions): Promise<string> {
+  // Loaded only after a failure: it brings TLS, and the schemas of all reports.
+  const { askServer } = await import("./ask-word.ts");
   const answer = await askServer(server, { tls });
   if (answer.ok) {
     const { mode, causes } = answer.value;

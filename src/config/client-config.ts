@@ -5,7 +5,7 @@
  */
 import { ClientProperties } from "./client-properties.ts";
 import { ConfigError } from "./config-error.ts";
-import { readTextFile } from "./load-server-config.ts";
+import { readTextFile } from "./read-text-file.ts";
 import type { StoreSettings, TlsSettings } from "./security/port-tls.ts";
 import { FILE_KEY, jaasPathOf, kerberosModuleOf } from "./security/sasl-settings.ts";
 import { readCiphers, readStore, readVersions, type StoreName } from "./security/tls-settings.ts";

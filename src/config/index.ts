@@ -19,7 +19,8 @@ export { propertiesOfProcess } from "./launch/process-properties.ts";
 export { findStrayProperties, readLaunch, type Variables } from "./launch/read-launch.ts";
 export type { ConnectionThrottleSettings, LiveSettings, SessionWeights } from "./live-settings.ts";
 export { loadAsItsServer, loadFile, type Launch } from "./load-file.ts";
-export { loadServerConfig, readTextFile } from "./load-server-config.ts";
+export { loadServerConfig } from "./load-server-config.ts";
+export { readTextFile } from "./read-text-file.ts";
 export { advertisedAddressOf } from "./members/advertised-addresses.ts";
 export { quorumConfigOf } from "./members/quorum-config-of.ts";
 export {

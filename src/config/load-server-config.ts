@@ -1,16 +1,12 @@
-/** Reads a server's configuration from disk. No other file of this directory opens files. */
+/** Reads a server's configuration from disk. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { TextError, decodeText, errnoOf } from "../base/index.ts";
+import { errnoOf } from "../base/index.ts";
 import { pathExists } from "../system/files/index.ts";
-import { readUserBytes, readFailureReason } from "../system/files/user-files.ts";
-import { decodeProperties } from "./syntax/decode-properties.ts";
 import { ConfigError } from "./config-error.ts";
 import type { ConfigSource } from "./config-source.ts";
 import { parseServerConfig, type ServerConfig } from "./parse-server-config.ts";
-import type { TextFileKind } from "./read-text-file.ts";
-
-const CONFIG_FILE_BYTES_MAX = 1024 * 1024;
+import { readTextFile } from "./read-text-file.ts";
 
 /**
  * Loads the configuration in `file`, its dynamic file and `myid`. Relative paths are relative to
@@ -36,30 +32,5 @@ function holdsData(folder: string, nameEncoding?: "latin1"): boolean {
     // Tools read the configuration as users to whom the data is closed.
     if (errnoOf(error) === "EACCES") return true;
     throw error;
-  }
-}
-
-/**
- * Returns the text of a file, or null when the file does not exist.
- *
- * @throws ConfigError when the file cannot be read, is not text, or is too long for a
- * configuration.
- */
-export function readTextFile(path: string, kind?: TextFileKind): string | null {
-  let bytes: Buffer;
-  try {
-    bytes = readUserBytes(path, CONFIG_FILE_BYTES_MAX);
-  } catch (error) {
-    const code = readFailureReason(error);
-    if (code === "ENOENT" || code === "ENOTDIR") return null;
-    const expected = `a file that can be read (${code})`;
-    throw new ConfigError({ file: path, expected }, { cause: error });
-  }
-  try {
-    return kind === "properties" ? decodeProperties(bytes, path) : decodeText(bytes, path);
-  } catch (error) {
-    if (!(error instanceof TextError)) throw error;
-    const { line, expected } = error;
-    throw new ConfigError({ file: path, line, expected }, { cause: error });
   }
 }

@@ -3,6 +3,7 @@ export { backoffMs, type BackoffRange } from "./backoff.ts";
 export { detectTls } from "./detect-tls.ts";
 export type { Environment } from "./environment.ts";
 export { KnownAddresses } from "./known-addresses.ts";
+export { loadTls } from "./load-tls.ts";
 export { findMount, parseMounts } from "./mount-table.ts";
 export { ANSWER_BYTES_MAX, readAnswer, readStream } from "./read-stream.ts";
 export { SortedRecords } from "./sorted-records.ts";

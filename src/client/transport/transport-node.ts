@@ -7,7 +7,7 @@ import { ADDRCONFIG, lookup, type LookupAddress } from "node:dns";
 import { connect, isIP, type LookupFunction, type Socket } from "node:net";
 import type { ConnectionOptions, SecureContextOptions } from "node:tls";
 import { errnoOf, messageOf } from "../../base/index.ts";
-import { KnownAddresses } from "../../system/index.ts";
+import { KnownAddresses, loadTls } from "../../system/index.ts";
 import type { ServerAddress } from "../servers/connect-string.ts";
 import type { Transport, TransportConnection, TransportHandlers } from "./transport.ts";
 
@@ -57,11 +57,6 @@ export function checkTlsOptions(options: TlsOptions): void {
   const isName = (ca: unknown): boolean => typeof ca === "string" && /^[^\n]{1,999}$/u.test(ca);
   if ([options.ca].flat().some(isName)) throw new Error("'ca' must be PEM text, not a file name");
   loadTls().createSecureContext(options);
-}
-
-/** A client without TLS does not pay for the module's memory. */
-function loadTls(): typeof import("node:tls") {
-  return process.getBuiltinModule("node:tls");
 }
 
 function addressOf({ host, port }: ServerAddress): {

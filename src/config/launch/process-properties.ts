@@ -1,6 +1,6 @@
 /** Works out the system properties of a Java process. */
 import { resolve } from "node:path";
-import { readTextFile } from "../load-server-config.ts";
+import { readTextFile } from "../read-text-file.ts";
 import { sortWords, type Word } from "../syntax/jvm-flags.ts";
 import { JAVA_FIRST, JAVA_LAST, withFlagFiles, wordsOfVariable } from "./launch-variables.ts";
 import type { Variables } from "./read-launch.ts";

@@ -7,7 +7,7 @@ import { dirname, join, resolve } from "node:path";
 import { ConfigError } from "../config-error.ts";
 import type { ConfigSource, UnappliedProperty } from "../config-source.ts";
 import { generalWarning, type ConfigWarning } from "../config-warning.ts";
-import { readTextFile } from "../load-server-config.ts";
+import { readTextFile } from "../read-text-file.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
 import { commandLineWords, isPlainOrigin, sortWords, type Word } from "../syntax/jvm-flags.ts";
 import type { Property } from "../syntax/properties.ts";

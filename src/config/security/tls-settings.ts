@@ -3,7 +3,7 @@
  * trusts, and what it requires of clients. The keys of all kinds of ports differ only in their
  * prefix. Nothing here opens a store.
  */
-import { getCiphers } from "node:tls";
+import { loadTls } from "../../system/index.ts";
 import type { KeyName, TextKey } from "../keys/key-types.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { FileSetting, StoreSettings, TlsSettings, TlsVersion } from "./port-tls.ts";
@@ -150,7 +150,7 @@ export function parseVersions(values: Values, key: TextKey, list: string): Versi
 export function readCiphers(values: Values, prefix: Prefix): string | null {
   const text = values.text(`${prefix}.ciphersuites`);
   if (text === null) return null;
-  const known = new Set(getCiphers());
+  const known = new Set(loadTls().getCiphers());
   const names = text.split(",").map((part) => {
     const name = opensslCipher(part.trim());
     if (!known.has(name.toLowerCase())) {

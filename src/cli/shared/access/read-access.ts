@@ -1,11 +1,10 @@
 /** Turns the options of `access-options.ts` into those of a client, and checks them beforehand. */
 import type { X509Certificate } from "node:crypto";
-import { createSecureContext } from "node:tls";
 import { EnsembleError } from "../../../base/index.ts";
 import type { Credentials, SaslOptions, TlsOptions, Access } from "../../../client/index.ts";
 import { ConfigError, loadClientConfig, type ClientTls } from "../../../config/index.ts";
 import { clientKeyIn, storeOf, trustedIn, type StoreSource } from "../../../server/tls/store.ts";
-import type { Environment } from "../../../system/index.ts";
+import { loadTls, type Environment } from "../../../system/index.ts";
 import { AccessValues } from "./access-options.ts";
 import { withSecretTls } from "./secret-tls.ts";
 
@@ -89,7 +88,7 @@ function readCertificate(
   const source = { ...placeOf(values, "tls-cert"), bytes, password, noKeyHint };
   const options = clientKeyIn(source, trusted);
   try {
-    createSecureContext(options);
+    loadTls().createSecureContext(options);
     return options;
   } catch (cause) {
     throw source.fail(`a key that OpenSSL accepts (${String(cause)})`, { cause });
