@@ -40,7 +40,7 @@ release servers-security "${vitest[@]}" test/integration/{accounts,audit,command
 release servers-backups "${vitest[@]}" test/integration/{archive*,backup-*,blame,mirror*,restore-*,subtree*}.test.ts
 release servers-tools "${vitest[@]}" test/integration/{admin*,completion,discovery,doctor,four-letter-words,health}.test.ts \
   test/integration/{image,machines,metrics,pipes,reload,scripts,server-settings,shell,signals}.test.ts \
-  test/integration/{rebalance,runbook-retries,status,taken-ports,tutorial,unexpected-exits}.test.ts
+  test/integration/{rebalance,runbook-retries,start-up,status,taken-ports,tutorial,unexpected-exits}.test.ts
 release servers-operator "${vitest[@]}" \
   test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts
 extended on-call ALONE "${vitest[@]}" test/integration/on-call/*.test.ts

@@ -9,6 +9,7 @@ import { minifySync } from "rolldown/utils";
 import { manifest } from "../../src/system/installation.ts";
 import { programOptions } from "./bundle-options.ts";
 import { copyPackages, findCopiedPackages } from "./copy-packages.ts";
+import { joinParts } from "./join-parts.ts";
 import { ROOT, isPackageFile } from "./module-ids.ts";
 import { formatNotices } from "./single/notices.ts";
 
@@ -30,6 +31,20 @@ const refusePackages: Plugin = {
   moduleParsed({ id }) {
     if (isPackageFile(id)) this.error(`Expected a library without packages: ${id}`);
   },
+};
+
+/**
+ * An `import` of a module of Node.js reads all its exports, and so loads what Node.js itself defers:
+ * Web Crypto for `node:crypto`, streams for `node:fs`, workers for `node:util`.
+ */
+const takeOnlyNamedBuiltins: Plugin = {
+  name: "take-only-named-builtins",
+  renderChunk: (code) =>
+    code.replaceAll(
+      /^import (\{[^}]*\}) from ("node:[^"]+");$/gmu,
+      (_, names: string, module: string) =>
+        `const ${names.replaceAll(" as ", ": ")} = globalThis.process.getBuiltinModule(${module});`,
+    ),
 };
 
 /** Our own parts stay as they are, so that their stacks can be read. */
@@ -90,9 +105,10 @@ async function bundlePrograms(dist: string): Promise<void> {
   const output = { dir: join(dist, "main"), chunkFileNames: "[name].chunk.js", comments: false };
   const built = await build({
     ...PROGRAMS,
-    plugins: [...PROGRAMS.plugins, shrinkPackages],
+    preserveEntrySignatures: "allow-extension",
+    plugins: [...PROGRAMS.plugins, takeOnlyNamedBuiltins, shrinkPackages],
     // Rolldown's own pass would print the shrunk parts at length again.
-    output: { ...output, minify: false },
+    output: { ...output, ...(await joinParts(PROGRAMS)), minify: false },
   });
   copyPackages(dist);
   const notices = formatNotices(sourcesOf(built));
