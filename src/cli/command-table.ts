@@ -12,20 +12,35 @@ type Entry = readonly [words: readonly string[], load: () => Promise<Register>];
 const TABLE: readonly Entry[] = [
   [["up"], async () => adapt((await import("./up/command.ts")).registerUp, upDeps)],
   [["server"], async () => adapt((await import("./server/command.ts")).registerServer, serverDeps)],
-  [["container"], async () => adapt((await import("./container/command.ts")).registerContainer, withPrint)],
+  [
+    ["container"],
+    async () => adapt((await import("./container/command.ts")).registerContainer, withPrint),
+  ],
   [["zk-server", "reload"], async () => (await import("./zk-server/command.ts")).registerZkServer],
   [["member"], async () => adapt((await import("./member/command.ts")).registerMember, memberDeps)],
-  [["operator"], async () => adapt((await import("./operator/command.ts")).registerOperator, operatorDeps)],
+  [
+    ["operator"],
+    async () => adapt((await import("./operator/command.ts")).registerOperator, operatorDeps),
+  ],
   [["status", "top"], async () => (await import("./status/command.ts")).registerStatus],
-  [["sessions", "end-session", "transfer-leader", "rebalance"], async () => (await import("./admin/command.ts")).registerAdminCommands],
+  [
+    ["sessions", "end-session", "transfer-leader", "rebalance"],
+    async () => (await import("./admin/command.ts")).registerAdminCommands,
+  ],
   [["console"], async () => (await import("./console/command.ts")).registerConsole],
   [["shell", "watch"], async () => (await import("./shell/command.ts")).registerShell],
-  [["lock", "elect", "run-once"], async () => (await import("./scripts/command.ts")).registerScripts],
+  [
+    ["lock", "elect", "run-once"],
+    async () => (await import("./scripts/command.ts")).registerScripts,
+  ],
   [["backup"], async () => (await import("./backup/command.ts")).registerBackup],
   [["restore"], async () => (await import("./restore/command.ts")).registerRestore],
   [["recover"], async () => (await import("./recover/command.ts")).registerRecover],
   [["rejoin"], async () => (await import("./rejoin/command.ts")).registerRejoin],
-  [["export", "import", "backup"], async () => (await import("./subtree/command.ts")).registerSubtree],
+  [
+    ["export", "import", "backup"],
+    async () => (await import("./subtree/command.ts")).registerSubtree,
+  ],
   [["changes"], async () => (await import("./changes/command.ts")).registerChanges],
   [["mirror"], async () => (await import("./mirror/command.ts")).registerMirror],
   [["doctor"], async () => (await import("./doctor/command.ts")).registerDoctor],
@@ -37,7 +52,10 @@ const TABLE: readonly Entry[] = [
   [["kubectl"], async () => (await import("./kubectl/command.ts")).registerKubectl],
   [["docs"], async () => (await import("./docs/command.ts")).registerDocs],
   [["completion"], async () => (await import("./completion/command.ts")).registerCompletion],
-  [["version", "--version", "-V"], async () => (await import("./version/command.ts")).registerVersion],
+  [
+    ["version", "--version", "-V"],
+    async () => (await import("./version/command.ts")).registerVersion,
+  ],
 ];
 
 /**

@@ -7,6 +7,12 @@ import { createProgram } from "./program.ts";
 /** @param args - a command line, to get only the commands that it loads. */
 export function createIdleProgram(args: readonly string[] = []): Promise<Command> {
   // Only actions use the other parts of the process.
-  const deps: Partial<ProgramDeps> = { version: "0", env: {}, self: ["node"], clock: systemTimers, args };
+  const deps: Partial<ProgramDeps> = {
+    version: "0",
+    env: {},
+    self: ["node"],
+    clock: systemTimers,
+    args,
+  };
   return createProgram(deps as ProgramDeps);
 }

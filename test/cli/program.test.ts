@@ -40,7 +40,9 @@ async function parse(words: readonly string[]): Promise<{ text: string; exitCode
   return { text };
 }
 
-const commands = allBelow(await createIdleProgram()).filter((each) => !each.name().startsWith("__"));
+const commands = allBelow(await createIdleProgram()).filter(
+  (each) => !each.name().startsWith("__"),
+);
 
 describe.each(commands.map((command) => [nameOf(command), command] as const))(
   "%s",

@@ -1,10 +1,14 @@
 /** `client.changes` on one server: what it yields, to whom, and from when on. */
 import { readdirSync } from "node:fs";
+import { Writable } from "node:stream";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { runChanges } from "../../src/cli/changes/run.ts";
 import { Perms, connect, digestAcl, openAcl } from "../../src/index.ts";
 import type { ChangeSet, ChangesOptions, EnsembleClient, ZkError } from "../../src/index.ts";
+import { formatHex } from "../../src/wire/index.ts";
+import { commandDeps } from "../cli/support/command-deps.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
@@ -370,6 +374,35 @@ test("the command prints a line for each transaction, and goes on after a zxid",
   const wrong = run("--after", "0x900000001");
   expect(await wrong.exit).toBe(5);
   expect(wrong.output).toMatch(/has no transaction 0x900000001.*without --after/u);
+});
+
+test("the command holds at most two blocks for a slow reader, which gets every line", async () => {
+  const { address: server, client, start: after } = await start();
+  const paths = Array.from({ length: 2000 }, (_, index) => `/app/${index}`);
+  await Promise.all(paths.map((path) => client.create(path, "x".repeat(500))));
+  const stop = Promise.withResolvers<void>();
+  let [text, heldBytes] = ["", 0];
+  const stdout = new Writable({
+    write(chunk: Buffer, _encoding, done) {
+      setTimeout(() => {
+        heldBytes = Math.max(heldBytes, this.writableLength);
+        text += chunk.toString();
+        if (text.includes('"/app/1999"')) stop.resolve();
+        done();
+      }, 5);
+    },
+  });
+  const flags = {
+    server,
+    timeout: "60s",
+    sessionTimeout: "30s",
+    json: true,
+    after: formatHex(after),
+  };
+  const onStopSignal = (handler: () => void): void => void stop.promise.then(handler);
+  await runChanges("/app", flags, commandDeps({ stdout, onStopSignal }));
+  expect(text.match(/\/app\/\d+/gu)).toEqual(paths);
+  expect(heldBytes).toBeLessThan(140_000);
 });
 
 test("the command tells hidden changes from none", async () => {

@@ -1,16 +1,14 @@
 /** Prints the changes of a subtree until the command is stopped. */
 import { EnsembleError } from "../../base/index.ts";
 import { ZkError, combineChanges, hasCode, snapshotSink } from "../../client/index.ts";
-import type { ChangeSet } from "../../client/index.ts";
 import { SortedRecords } from "../../system/index.ts";
-import { formatHex, type Change } from "../../wire/index.ts";
+import type { Change } from "../../wire/index.ts";
 import { connectByFlags, type ConnectFlags } from "../shared/access/connect.ts";
-import { formatFields, timeText } from "../shared/history/format-txn.ts";
 import { readDuration, readZxid } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
-import { dataToJson } from "../shared/output/json-line.ts";
 import { Output, type OutputFlags } from "../shared/output/output.ts";
 import { untilStopped } from "../shared/output/until-stopped.ts";
+import { printSnapshot, printTransaction } from "./print-changes.ts";
 
 export interface ChangesFlags extends ConnectFlags, OutputFlags {
   readonly after?: string;
@@ -48,11 +46,16 @@ export async function runChanges(
   let printing = Promise.resolve();
   const follow = async (): Promise<void> => {
     for await (const set of client.changes(path, { ...options, ...{ [snapshotSink]: sink } })) {
-      const nodes = set.isSnapshot && snapshot.values().filter(({ type }) => type === "create");
-      // The snapshot's memory is freed once it is printed.
-      if (set.isSnapshot) snapshot = new SortedRecords();
-      await (printing = print(set, nodes || set.changes, output));
-      await output.whenDrained();
+      if (set.isSnapshot) {
+        const nodes = snapshot.values().filter(({ type }) => type === "create");
+        // The snapshot's memory is freed once it is printed.
+        snapshot = new SortedRecords();
+        await (printing = printSnapshot(set, nodes, output));
+      } else {
+        printTransaction(set, output);
+      }
+      const drained = output.whenDrained();
+      if (drained !== undefined) await drained;
     }
   };
   try {
@@ -67,22 +70,4 @@ export async function runChanges(
   }
   // Only a second signal truncates a change set.
   await Promise.race([untilStopped(deps), printing]);
-}
-
-function print(set: ChangeSet, changes: Iterable<Change>, output: Output): Promise<void> {
-  const { zxid, history, timeMs, ...rest } = set;
-  const time = timeMs === 0 ? null : timeText(timeMs);
-  const items = Iterator.from(changes).map((change) =>
-    "data" in change ? { ...change, data: change.data && dataToJson(change.data) } : change,
-  );
-  const withoutTime = set.hasHidden ? "hidden changes" : "no changes";
-  function* toText(): Generator<string> {
-    yield `${formatHex(zxid)} ${set.isSnapshot ? "snapshot" : (time ?? withoutTime)}`;
-    for (const change of items) {
-      const value = "data" in change ? { version: change.version, data: change.data } : {};
-      const acl = change.type === "setAcl" ? { acl: change.acl } : {};
-      yield `  ${change.type} ${formatFields({ path: change.path, ...value, ...acl })}`;
-    }
-  }
-  return output.longResult({ zxid, history, time, ...rest, changes: [] }, items, toText());
 }

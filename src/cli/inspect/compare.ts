@@ -6,6 +6,7 @@ import { countOf } from "../../base/index.ts";
 import { readKeyFile } from "../../storage/index.ts";
 import { SortedRecords } from "../../system/index.ts";
 import type { SnapshotNode } from "../../wire/index.ts";
+import { formatJsonLine } from "../shared/output/json-line.ts";
 import type { Output } from "../shared/output/output.ts";
 import { tableLines } from "../shared/output/table.ts";
 import { readTreeSizes, type SubtreeSize } from "./tree-sizes.ts";
@@ -61,7 +62,11 @@ export async function compareSnapshots(
     if (Math.abs(nodesAdded) < thresholds.nodes && Math.abs(bytesAdded) < thresholds.bytes) return;
     shown.add({ path, nodes, bytes, nodesAdded, bytesAdded });
   });
-  await output.longResult({ ...totals, subtrees: [] }, shown.values(), toText(totals, shown));
+  await output.longResult(
+    { ...totals, subtrees: [] },
+    shown.values().map(formatJsonLine),
+    toText(totals, shown),
+  );
 }
 
 function versionOf(stat?: SnapshotNode["stat"]): string {

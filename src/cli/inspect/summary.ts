@@ -4,6 +4,7 @@
  */
 import { readKeyFile } from "../../storage/index.ts";
 import { SortedRecords } from "../../system/index.ts";
+import { formatJsonLine } from "../shared/output/json-line.ts";
 import type { Output } from "../shared/output/output.ts";
 import { tableLines } from "../shared/output/table.ts";
 import { InspectError } from "./inspect-error.ts";
@@ -39,5 +40,5 @@ export async function summarise(
     });
   const rows = () => subtrees().map((subtree) => Object.values(subtree).map(String));
   const lines = tableLines(["PATH", "BELOW", "BYTES"], rows);
-  await output.longResult({ subtrees: [] }, subtrees(), lines);
+  await output.longResult({ subtrees: [] }, subtrees().map(formatJsonLine), lines);
 }

@@ -8,6 +8,9 @@ const typeNames = new Map<number, string>(
   Object.entries(OpCode).map(([name, type]) => [type, name]),
 );
 
+/** `toISOString` costs as much as decoding a transaction, and a second has many of them. */
+let lastSecond = { startMs: NaN, text: "" };
+
 /** Converts a transaction to a plain object: ids in hexadecimal, `data` in base64 if wanted. */
 export function describeTxn(
   { header, txn, digest, omitted = 0 }: FilteredTxn,
@@ -33,7 +36,13 @@ export function formatFields(fields: Record<string, unknown>): string {
 
 /** Formats a time as ISO 8601, or as the plain number if it is not a valid date. */
 export function timeText(timeMs: number): string {
-  return Math.abs(timeMs) <= 8.64e15 ? new Date(timeMs).toISOString() : String(timeMs);
+  if (!(Math.abs(timeMs) <= 8.64e15)) return String(timeMs);
+  const wholeMs = Math.trunc(timeMs);
+  const startMs = Math.floor(wholeMs / 1000) * 1000;
+  if (startMs !== lastSecond.startMs) {
+    lastSecond = { startMs, text: new Date(startMs).toISOString().slice(0, -"000Z".length) };
+  }
+  return `${lastSecond.text}${String(wholeMs - startMs).padStart(3, "0")}Z`;
 }
 
 function describe(txn: Txn, withData: boolean): Record<string, unknown> {

@@ -7,17 +7,32 @@ import { isUtf8 } from "node:buffer";
 import { escapeJson } from "../../../base/index.ts";
 import { formatHex } from "../../../wire/index.ts";
 
+/** Matches a quote, a backslash, and all that is not printable ASCII. */
+const NEEDS_ESCAPE = /[^ !#-[\]-~]/u;
+
 /** Returns the JSON of `result`, without a line end. Control and hidden characters are escaped. */
 export function formatJsonLine(result: unknown): string {
   return escapeJson(JSON.stringify(result, replace));
 }
 
-/** Yields the line in pieces, with its end. `items` fills the last empty list of `head`. */
-export function* jsonLinePieces(head: object, items: Iterable<object>): Generator<string> {
+/** Gives the same as `formatJsonLine`, but several times faster for ordinary text. */
+export function formatJsonText(text: string | null): string {
+  return text === null || NEEDS_ESCAPE.test(text) ? escapeJson(JSON.stringify(text)) : `"${text}"`;
+}
+
+/** Gives the same as `formatJsonLine`, for bulk data. */
+export function formatJsonData(data: Buffer | null): string {
+  if (data === null) return "null";
+  const json = dataToJson(data);
+  return "text" in json ? `{"text":${formatJsonText(json.text)}}` : `{"base64":"${json.base64}"}`;
+}
+
+/** Yields the line in pieces, with its end. The JSON `items` fill the last empty list of `head`. */
+export function* jsonLinePieces(head: object, items: Iterable<string>): Generator<string> {
   const line = formatJsonLine(head);
   const at = line.lastIndexOf("[]") + 1;
   yield line.slice(0, at);
-  yield* Iterator.from(items).map((item, index) => (index > 0 ? "," : "") + formatJsonLine(item));
+  yield* Iterator.from(items).map((item, index) => (index > 0 ? "," : "") + item);
   yield `${line.slice(at)}\n`;
 }
 
@@ -29,6 +44,6 @@ function replace(this: Record<string, unknown>, key: string, value: unknown): un
 }
 
 /** Call it on bulk data beforehand: `JSON.stringify` first turns a buffer into an array. */
-export function dataToJson(data: Buffer): object {
+export function dataToJson(data: Buffer): { text: string } | { base64: string } {
   return isUtf8(data) ? { text: data.toString() } : { base64: data.toString("base64") };
 }

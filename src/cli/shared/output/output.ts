@@ -52,6 +52,8 @@ export class Output {
   readonly #stdout: Screen;
   readonly #stderr: Screen;
   readonly #flags: ContextFlags;
+  /** Results that are not written yet. It is empty whenever the process waits. */
+  #block = "";
 
   constructor(
     { json = false, color = "auto", ...flags }: OutputFlags & ContextFlags,
@@ -71,23 +73,35 @@ export class Output {
   result<Result extends object>(result: Result, toText: TextPrinter<Result>): void {
     const lines = this.isJson ? [formatJsonLine(result)] : toText(result, this.paint);
     this.progress.end();
-    if (lines.length > 0) write(this.#stdout, `${lines.join("\n")}\n`);
+    if (lines.length > 0) this.#block += `${lines.join("\n")}\n`;
+    this.#writeBlock();
+  }
+
+  /**
+   * Prints the formatted lines of one result in a stream of many. Results that are ready together
+   * share a write, which happens before the process waits for anything.
+   */
+  streamResult(lines: string): void {
+    if (this.#block === "") {
+      this.progress.end();
+      process.nextTick(() => this.#writeBlock());
+    }
+    this.#block += lines;
+    if (this.#block.length >= BLOCK_LENGTH) this.#writeBlock();
   }
 
   /** Prints a result of any size, at the reader's pace: see `jsonLinePieces`. */
-  async longResult(head: object, items: Iterable<object>, lines: Generator<string>): Promise<void> {
+  async longResult(head: object, items: Iterable<string>, lines: Generator<string>): Promise<void> {
     const pieces = this.isJson ? jsonLinePieces(head, items) : lines.map((line) => `${line}\n`);
     this.progress.end();
-    let block = "";
     for (const piece of pieces) {
-      block += piece;
-      if (block.length < BLOCK_LENGTH) continue;
-      write(this.#stdout, block);
-      block = "";
+      this.#block += piece;
+      if (this.#block.length < BLOCK_LENGTH) continue;
+      this.#writeBlock();
       // Writes to a file never wait, but timers and signals need their turn.
       await Promise.all([this.whenDrained(), nextTurn()]);
     }
-    write(this.#stdout, block);
+    this.#writeBlock();
   }
 
   /**
@@ -104,7 +118,14 @@ export class Output {
   /** Prints a line that is not part of the result. */
   remark(line: string): void {
     this.progress.end();
+    this.#writeBlock();
     write(this.#stderr, `${hideSecrets(withContext(line, this.#flags))}\n`);
+  }
+
+  #writeBlock(): void {
+    const block = this.#block;
+    this.#block = "";
+    if (block !== "") write(this.#stdout, block);
   }
 }
 
