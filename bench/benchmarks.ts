@@ -22,6 +22,7 @@ export const BENCHMARKS: ReadonlyMap<string, Benchmark> = new Map(
     backups: { file: "backups.ts", measures: "archiving, checking and restoring a large tree" },
     clickhouse: { file: "clickhouse-inserts.ts", measures: "real inserts, beside ZooKeeper" },
     clients: { file: "clients.ts", measures: "the client library beside two others" },
+    commands: { file: "commands.ts", measures: "the CPU time of commands", needsBuild: true },
     console: {
       file: "console.ts",
       measures: "the console in Chromium",
