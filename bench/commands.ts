@@ -74,7 +74,7 @@ async function secondsToCatchUp({ nodeFlags }: BuiltPackage, args: string[]): Pr
     let tail = "";
     for await (const chunk of child.stdout.setEncoding("latin1") as AsyncIterable<string>) {
       tail = tail.slice(-END.length) + chunk;
-      if (tail.includes(END)) return readProcessUsage(child.pid!).cpuSeconds;
+      if (tail.includes(END)) return readProcessUsage(child.pid ?? NaN).cpuSeconds;
     }
     throw new Error(`Expected ${END} in the output of: ${args.join(" ")}`);
   } finally {

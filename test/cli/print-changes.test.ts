@@ -1,7 +1,6 @@
 /** `changes --json` formats its lines by hand, and writes them in blocks. */
 import { Writable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import fc from "fast-check";
 import { expect, test } from "vitest";
 import { printSnapshot, printTransaction } from "../../src/cli/changes/print-changes.ts";
 import { timeText } from "../../src/cli/shared/history/format-txn.ts";
@@ -9,6 +8,7 @@ import { formatJsonLine } from "../../src/cli/shared/output/json-line.ts";
 import { Output } from "../../src/cli/shared/output/output.ts";
 import type { ChangeSet } from "../../src/client/index.ts";
 import type { Change } from "../../src/wire/index.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 import { commandDeps } from "./support/command-deps.ts";
 
 const special = fc.constantFrom('"', "\\", "\n", "\x7f", "\x85", "é", "\u202e", "❤\ufe0f", "[]");

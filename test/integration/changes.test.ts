@@ -380,14 +380,14 @@ test("the command holds at most two blocks for a slow reader, which gets every l
   const { address: server, client, start: after } = await start();
   const paths = Array.from({ length: 2000 }, (_, index) => `/app/${index}`);
   await Promise.all(paths.map((path) => client.create(path, "x".repeat(500))));
-  const stop = Promise.withResolvers<void>();
+  const stop = Promise.withResolvers<undefined>();
   let [text, heldBytes] = ["", 0];
   const stdout = new Writable({
     write(chunk: Buffer, _encoding, done) {
       setTimeout(() => {
         heldBytes = Math.max(heldBytes, this.writableLength);
         text += chunk.toString();
-        if (text.includes('"/app/1999"')) stop.resolve();
+        if (text.includes('"/app/1999"')) stop.resolve(undefined);
         done();
       }, 5);
     },
