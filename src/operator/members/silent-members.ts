@@ -5,8 +5,8 @@
 import type { Answer } from "../../admin/index.ts";
 import { onAbort, type Timers } from "../../system/index.ts";
 
-/** Far longer than a healthy member needs. */
-const HURRIED_TIMEOUT_MS = 250;
+/** Longer than a healthy member needs. An edit waits so long twice: to plan, and before it acts. */
+const HURRIED_TIMEOUT_MS = 100;
 
 /** The time for any member in a hurry, while a user waits for the status of an edit. */
 const EDIT_TIMEOUT_MS = 1000;

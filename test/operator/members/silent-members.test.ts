@@ -31,7 +31,7 @@ const NEVER = 4000;
 test("only a member whose last request timed out gets less time in a hurry", async () => {
   const { ask } = prepare();
   expect(await ask(NEVER, HURRY)).toEqual([false, 3000]);
-  expect(await ask(NEVER, HURRY)).toEqual([false, 250]);
+  expect(await ask(NEVER, HURRY)).toEqual([false, 100]);
   expect(await ask(NEVER)).toEqual([false, 3000]);
   expect(await ask(1000, HURRY, "b")).toEqual([true, 1000]);
 });
@@ -40,7 +40,7 @@ test("a hurry after an edit gives a member that has just fallen silent 1 s, and 
   const { timers, ask } = prepare();
   expect(await ask(900, HURRY, "a", true)).toEqual([true, 900]);
   expect(await ask(NEVER, HURRY, "a", true)).toEqual([false, 1000]);
-  expect(await ask(NEVER, HURRY, "a", true)).toEqual([false, 250]);
+  expect(await ask(NEVER, HURRY, "a", true)).toEqual([false, 100]);
   expect(await ask(2000, undefined, "a", true)).toEqual([true, 2000]);
   const hurry = new AbortController();
   timers.start(1500, () => hurry.abort());
@@ -58,7 +58,7 @@ test("requests in a hurry do not keep a slow member silent", async () => {
   const { timers, ask } = prepare();
   await ask(NEVER);
   await timers.advance(55_000);
-  expect(await ask(1000, HURRY)).toEqual([false, 250]);
+  expect(await ask(1000, HURRY)).toEqual([false, 100]);
   expect(await ask(1000, HURRY)).toEqual([true, 1000]);
 });
 
