@@ -1,6 +1,7 @@
 /** The options for the bundles of the program, in the package and in the single file. */
 import type { BuildOptions, Plugin } from "rolldown";
 import { isPackageFile, withSlashes } from "./module-ids.ts";
+import { plainMembers } from "./plain-members.ts";
 
 /** `src/server/tls/libraries.ts` requires these while it runs, which a bundler cannot follow. */
 export const REQUIRED_PACKAGES = ["jks-js", "node-forge"];
@@ -40,7 +41,7 @@ export const programOptions = {
     "./src/server/workers/worker-thread.ts",
   ],
   platform: "node",
-  plugins: [refuseImportedPrograms, omitKubernetesModels],
+  plugins: [refuseImportedPrograms, omitKubernetesModels, plainMembers],
   treeshake: {
     // Of our own code, only the entry points and the check of Node.js run for their effect.
     moduleSideEffects: (id, isExternal) => {
