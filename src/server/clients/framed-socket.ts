@@ -292,14 +292,14 @@ export class FramedSocket {
   /** Sends pending output, then closes. */
   end(): void {
     this.#isEnded = true;
-    // The client may never close its side.
-    if (this.#isIdleAllowed && this.#idleTimeout !== undefined) {
-      this.setIdleTimeout(this.#idleTimeout.timeoutMs, this.#idleTimeout.expired);
-    }
     this.#whenUncorked(() => {
       this.flush();
       if (this.#long?.isSending !== true) this.socket.end();
     });
+    // The client may never close its side. A timer before the flush would rule out a direct write.
+    if (this.#isIdleAllowed && this.#idleTimeout !== undefined) {
+      this.setIdleTimeout(this.#idleTimeout.timeoutMs, this.#idleTimeout.expired);
+    }
   }
 
   /** Leaves the socket and the limits on it to another owner. Pending output is still flushed. */
