@@ -222,7 +222,14 @@ const table = {
   "an observer with busy readers is partitioned": {
     costs: "connections",
     options: { ...idle, requestEveryMs: 200, writeShare: 0, syncShare: 0 },
-    begin: (stage) => isolate(stage, stage.others.slice(-1)),
+    begin: (stage) => {
+      const observer = stage.others.at(-1)!;
+      isolate(stage, [observer]);
+      // An expiry is rounded up to a tick, which can hide that they left too late.
+      const haveLeft = (): boolean => clientsAt(stage, observer).every((one) => !one.isConnected);
+      const leaseMs = 0.8 * stage.world.options.sessionTimeoutMs;
+      expectBy(stage, leaseMs, "clients resume in time", haveLeft);
+    },
   },
   "an observer and its master are partitioned": {
     costs: "connections",
