@@ -7,9 +7,12 @@ const SLOTS_MIN = 4;
 /** A larger ring is given up when it becomes empty. */
 const KEPT_SLOTS_MAX = 1024;
 
+/** Shared by all queues that have had no item yet, as most of an idle connection's. */
+const noSlots = emptySlots<never>(0);
+
 export class Fifo<T> {
-  /** The number of slots is a power of two. Free slots hold undefined. */
-  #slots = emptySlots<T>(SLOTS_MIN);
+  /** The number of slots is 0 or a power of two. Free slots hold undefined. */
+  #slots: (T | undefined)[] = noSlots;
   #head = 0;
   #length = 0;
 
@@ -25,7 +28,7 @@ export class Fifo<T> {
 
   /** Returns the oldest item without removing it. */
   peek(): T | undefined {
-    return this.#slots[this.#head];
+    return this.#length === 0 ? undefined : this.#slots[this.#head];
   }
 
   /** Returns the item that has `index` older items before it. */
@@ -59,13 +62,13 @@ export class Fifo<T> {
   }
 
   clear(): void {
-    this.#slots = emptySlots(SLOTS_MIN);
+    this.#slots = noSlots;
     this.#head = 0;
     this.#length = 0;
   }
 
   #grow(): void {
-    const larger = emptySlots<T>(this.#length * 2);
+    const larger = emptySlots<T>(Math.max(SLOTS_MIN, this.#length * 2));
     for (let index = 0; index < this.#length; index++) larger[index] = this.at(index);
     this.#slots = larger;
     this.#head = 0;

@@ -38,6 +38,12 @@ const refusals = {
   maxCnxns: "Too many connections: refusing another",
 } as const;
 
+/**
+ * The timeout for a session begins up to so much later than the connection. Most have their session
+ * by then, which saves them a timer.
+ */
+const GREETING_MS = 100;
+
 export class ClientPorts {
   readonly #config: ServerConfig;
   readonly #limitedLog: RateLimitedLog;
@@ -50,6 +56,8 @@ export class ClientPorts {
   readonly #secure: ClientPort | null;
   readonly #external: ClientPort | null;
   readonly #view: ExternalView;
+  /** The connections whose timeout for a session has not begun. */
+  readonly #newest: ClientConnection[] = [];
   #isClosed = false;
 
   constructor({ config, limitedLog, gate, added, credentials }: ClientPortsOptions) {
@@ -198,13 +206,18 @@ export class ClientPorts {
     const isExternal = externalPort !== null && socket.localPort === externalPort;
     const accepted = isExternal ? { ...client, view: this.#view } : client;
     const connection = new ClientConnection(socket, this.#gate, juteMaxBufferBytes, accepted);
-    connection.frames.setIdleTimeout(sessionlessTimeoutMs, () => {
+    connection.frames.planIdleTimeout(sessionlessTimeoutMs, () => {
       if (connection.isOpen) return;
       this.#gate.metrics.sessionlessExpired += 1;
       connection.destroy();
     });
+    if (this.#newest.push(connection) === 1) setTimeout(this.#beginTimeouts, GREETING_MS).unref();
     this.#added(connection);
   }
+
+  readonly #beginTimeouts = (): void => {
+    for (const { frames } of this.#newest.splice(0)) frames.beginIdleTimeout();
+  };
 }
 
 function kindOfClientPort({ isClientTlsRequired, clientPortUnification }: ServerConfig): PortKind {

@@ -46,10 +46,10 @@ export class ConnectionCount {
       if (left === 0) this.#byAddress.delete(address);
       else this.#byAddress.set(address, left);
     };
-    socket.once("close", release);
+    socket.on("close", release);
     // "close" comes only after new connections are accepted, perhaps from the same client. So "end"
     // releases the connection earlier, unless the socket stays open for pending output.
-    socket.once("end", () => {
+    socket.on("end", () => {
       if (socket.writableLength === 0) release();
     });
     return null;

@@ -37,9 +37,11 @@ export class DescriptorReserve {
       return false;
     }
     this.#count += 1;
-    socket.once("close", () => {
-      this.#count -= 1;
-    });
+    socket.on("close", this.#release);
     return true;
   }
+
+  readonly #release = (): void => {
+    this.#count -= 1;
+  };
 }

@@ -23,6 +23,8 @@ const EARLY_FLUSH_BYTES = 32 * 1024;
  */
 const READ_AHEAD = { bytes: 32 * 1024, fraction: 1 / 8 };
 
+const noBytes = Buffer.alloc(0);
+
 /** Reasons to hold frames back; they flow when no reason is left. */
 export const PauseReason = {
   /** The session is not open yet. */
@@ -96,7 +98,7 @@ export class FramedSocket {
   readonly #receiver: FrameReceiver;
   readonly #decoder: FrameDecoder;
   /** Bytes received before the first four are complete; null afterwards. */
-  #head: Buffer | null = Buffer.alloc(0);
+  #head: Buffer | null = noBytes;
   #holds = 0;
   /** Frames received while frames are held back. */
   readonly #held = new HeldFrames();
@@ -113,7 +115,7 @@ export class FramedSocket {
   /** At most once per turn, so that a pipelining client's replies share system calls. */
   #hasFlushedEarly = false;
   #idleTimeout: { readonly timeoutMs: number; readonly expired: () => void } | undefined;
-  #isIdleAllowed = false;
+  #idleTimer: "planned" | "running" | "suspended" = "planned";
   readonly #limits: BufferLimits;
   readonly buffers: BufferUse;
   /** Output that was too long for one write, and is garbage once it is sent. */
@@ -152,14 +154,31 @@ export class FramedSocket {
   /** Sets an idle timeout, which calls `expired`. */
   setIdleTimeout(timeoutMs: number, expired: () => void): void {
     this.#idleTimeout = { timeoutMs, expired };
-    this.#isIdleAllowed = false;
-    this.socket.setTimeout(timeoutMs, expired);
+    this.#startIdleTimer();
+  }
+
+  /** Sets the first idle timeout, which begins at `beginIdleTimeout` or `end`. */
+  planIdleTimeout(timeoutMs: number, expired: () => void): void {
+    this.#idleTimeout = { timeoutMs, expired };
+  }
+
+  /** Begins the planned timeout, unless it was suspended or replaced meanwhile. */
+  beginIdleTimeout(): void {
+    if (this.#idleTimer === "planned") this.#startIdleTimer();
   }
 
   /** Suspends the idle timeout until `end`, to avoid resetting its timer on all I/O. */
   suspendIdleTimeout(): void {
-    this.#isIdleAllowed = true;
-    if (this.#idleTimeout !== undefined) this.socket.setTimeout(0, this.#idleTimeout.expired);
+    if (this.#idleTimer === "running" && this.#idleTimeout !== undefined) {
+      this.socket.setTimeout(0, this.#idleTimeout.expired);
+    }
+    this.#idleTimer = "suspended";
+  }
+
+  #startIdleTimer(): void {
+    if (this.#idleTimeout === undefined || this.socket.destroyed) return;
+    this.#idleTimer = "running";
+    this.socket.setTimeout(this.#idleTimeout.timeoutMs, this.#idleTimeout.expired);
   }
 
   /** Delivers no more frames until `release`; the rest of the current chunk is kept. */
@@ -297,9 +316,7 @@ export class FramedSocket {
       if (this.#long?.isSending !== true) this.socket.end();
     });
     // The client may never close its side. A timer before the flush would rule out a direct write.
-    if (this.#isIdleAllowed && this.#idleTimeout !== undefined) {
-      this.setIdleTimeout(this.#idleTimeout.timeoutMs, this.#idleTimeout.expired);
-    }
+    if (this.#idleTimer !== "running") this.#startIdleTimer();
   }
 
   /** Leaves the socket and the limits on it to another owner. Pending output is still flushed. */

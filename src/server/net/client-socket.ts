@@ -28,8 +28,8 @@ export interface ClientSocket {
   /** Sets an idle timeout, which calls `expired` once. 0 cancels it. */
   setTimeout(timeoutMs: number, expired: () => void): void;
   on(event: "data", listener: (chunk: Buffer) => void): this;
-  on(event: "drain" | "error" | "close", listener: () => void): this;
-  once(event: "drain" | "end" | "close", listener: () => void): this;
+  on(event: "drain" | "end" | "error" | "close", listener: () => void): this;
+  once(event: "drain" | "close", listener: () => void): this;
   off(event: "drain" | "close", listener: () => void): this;
 }
 
