@@ -26,6 +26,7 @@ export type { ErrorKind } from "./errors.ts";
 export { Fifo } from "./fifo.ts";
 export { formatErrors } from "./format-errors.ts";
 export { withContext, type ContextFlags } from "./kubectl-context.ts";
+export { KeyedQueue } from "./keyed-queue.ts";
 export { SessionMap } from "./session-map.ts";
 export { shellWord } from "./shell-word.ts";
 export { SUBJECT_KEYWORDS, escapeSubjectValue } from "./subject-syntax.ts";

@@ -2,17 +2,18 @@
  * Events as an async iterator. Events that the reader has not taken yet are merged: each key keeps
  * its newest event, so that a slow reader costs no more memory than there are keys.
  */
+import { KeyedQueue } from "../base/index.ts";
 
 /** A stream of events with one reader. */
 export class EventStream<T> {
-  readonly #pending = new Map<unknown, T>();
+  readonly #pending = new KeyedQueue<unknown, T>();
   #wake: () => void = () => undefined;
   #hasEnded = false;
 
   /** Adds an event, which replaces an earlier one with the same key. */
   push(key: unknown, event: T): void {
     this.#pending.delete(key);
-    this.#pending.set(key, event);
+    this.#pending.add(key, event);
     this.#wake();
   }
 
@@ -36,11 +37,9 @@ export class EventStream<T> {
     try {
       for (;;) {
         signal?.throwIfAborted();
-        const next = this.#pending.entries().next();
-        if (next.done !== true) {
-          const [key, event] = next.value;
-          this.#pending.delete(key);
-          yield event;
+        const next = this.#pending.shift();
+        if (next !== undefined) {
+          yield next.value;
         } else if (this.#hasEnded) {
           return;
         } else {

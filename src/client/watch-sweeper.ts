@@ -5,6 +5,7 @@
  * A server has one watch for all watchers of a path. So none is removed while a request that sets
  * it is in flight: the path is checked again after the reply.
  */
+import { KeyedQueue } from "../base/index.ts";
 import type { Call } from "./call.ts";
 import type { Session } from "./session/session.ts";
 import type { WatchKind, Watcher } from "./session/watch-table.ts";
@@ -28,7 +29,7 @@ export class WatchSweeper {
   /** The kinds of watches that the server may still hold without a watcher. */
   readonly #unused = new Map<string, Set<WatchKind>>();
   /** The paths of `#unused` that wait only for their turn. */
-  readonly #due = new Set<string>();
+  readonly #due = new KeyedQueue<string>();
   #removalsMax: number;
   #removals = 0;
 
@@ -91,7 +92,7 @@ export class WatchSweeper {
   }
 
   #sendDue(): void {
-    for (const path of this.#due) {
+    for (const { key: path } of this.#due) {
       if (this.#removals >= this.#removalsMax) return;
       this.#due.delete(path);
       if (this.#setters.has(path)) continue;

@@ -3,8 +3,9 @@
  * overlap, so their results arrive in order. The paths that follow from a read are queued only as
  * the queue drains, deepest first, so that it never holds a whole level of a large tree.
  */
+import { KeyedQueue } from "../base/index.ts";
 
-/** How many reads may be under way. */
+/** The default of `readsMax`. */
 const READS_MAX = 256;
 
 /** Reads one path; resolves with paths below it that must be read in the same way. */
@@ -18,7 +19,8 @@ interface Entry {
 
 export class ReadBacklog {
   readonly #readOne: ReadOne;
-  readonly #waiting = new Map<string, Entry>();
+  readonly #readsMax: number;
+  readonly #waiting = new KeyedQueue<string, Entry>();
   readonly #reading = new Set<string>();
   /** The paths that finished reads have yet to queue. Each entry counts as an unfinished read. */
   readonly #following: (Entry & { readonly paths: Iterator<string> })[] = [];
@@ -27,8 +29,12 @@ export class ReadBacklog {
   #batch = 0;
   #settling: { readonly batch: number; readonly resolve: () => void }[] = [];
 
-  /** @param readOne must not reject. */
-  constructor(readOne: ReadOne) {
+  /**
+   * @param readOne must not reject.
+   * @param readsMax how many reads may be under way.
+   */
+  constructor(readOne: ReadOne, readsMax = READS_MAX) {
+    this.#readsMax = readsMax;
     this.#readOne = readOne;
   }
 
@@ -53,12 +59,12 @@ export class ReadBacklog {
     const batch = Math.min(earlier.batch, entry.batch);
     this.#count(batch, 1);
     if (this.#waiting.has(path)) this.#count(earlier.batch, -1);
-    this.#waiting.set(path, { isDeep: earlier.isDeep || entry.isDeep, batch });
+    this.#waiting.add(path, { isDeep: earlier.isDeep || entry.isDeep, batch });
   }
 
   #begin(): void {
-    for (const [path, entry] of this.#waiting) {
-      if (this.#reading.size >= READS_MAX) return;
+    for (const { key: path, value: entry } of this.#waiting) {
+      if (this.#reading.size >= this.#readsMax) return;
       if (this.#reading.has(path)) continue;
       this.#waiting.delete(path);
       this.#reading.add(path);
@@ -84,7 +90,7 @@ export class ReadBacklog {
         this.#count(last.batch, -1);
       } else {
         this.#add(next.value, last);
-        if (this.#waiting.size >= READS_MAX) return;
+        if (this.#waiting.size >= this.#readsMax) return;
       }
     }
   }

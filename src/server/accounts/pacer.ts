@@ -3,7 +3,7 @@
  * charged afterwards, because the size of a reply is not known before. While a bucket is in debt,
  * the identity's connections wait in line, and each gets one request at its turn.
  */
-import type { Clock } from "../../base/index.ts";
+import { KeyedQueue, type Clock } from "../../base/index.ts";
 import type { Limits } from "../../config/index.ts";
 
 /** Most credit, in ms of the rate. */
@@ -23,7 +23,7 @@ export class Pacer {
   readonly #msPerRequest: number;
   readonly #msPerByte: number;
   /** In the order of their turns, each with the timer of its deadline. */
-  readonly #queue = new Map<Waiter, NodeJS.Timeout>();
+  readonly #queue = new KeyedQueue<Waiter, NodeJS.Timeout>();
   #requestCreditMs = CREDIT_MS_MAX;
   #byteCreditMs = CREDIT_MS_MAX;
   #filledAtMs: number;
@@ -49,7 +49,7 @@ export class Pacer {
 
   /** Puts a waiter in line. After `waitMsMax` it gets a turn, even without credit. */
   enter(waiter: Waiter, waitMsMax: number): void {
-    this.#queue.set(waiter, setTimeout(() => this.#call(waiter), waitMsMax).unref());
+    this.#queue.add(waiter, setTimeout(() => this.#call(waiter), waitMsMax).unref());
     if (!this.#isScheduled) this.#serveLater();
   }
 
@@ -68,7 +68,7 @@ export class Pacer {
 
   #serve(): void {
     // The iteration also reaches those that enter again.
-    for (const waiter of this.#queue.keys()) {
+    for (const { key: waiter } of this.#queue) {
       if (!this.#mayServe()) break;
       this.#call(waiter);
     }

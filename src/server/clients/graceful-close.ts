@@ -2,6 +2,7 @@
  * Closes connections gracefully: stops reading requests, sends the pending responses, then closes.
  * So each write is either answered or has no effect, unless `DRAIN_TIMEOUT_MS` expires first.
  */
+import { KeyedQueue } from "../../base/index.ts";
 import type { ClientConnection } from "./client-connection.ts";
 import { PauseReason } from "./framed-socket.ts";
 
@@ -19,7 +20,7 @@ interface Closing {
 export class GracefulClose {
   readonly #closing = new Map<ClientConnection, Closing>();
   /** Those of them that wait for their answers. The others wait for the client to close. */
-  readonly #waiting = new Set<ClientConnection>();
+  readonly #waiting = new KeyedQueue<ClientConnection>();
 
   /** Whether a connection has a session, and is not being closed. */
   isOpen(connection: ClientConnection): boolean {
@@ -47,7 +48,7 @@ export class GracefulClose {
   /** Ends the connections that have all answers. Call it in each turn in which output may leave. */
   tick(): void {
     let left = ENDS_PER_TURN_MAX;
-    for (const connection of this.#waiting) {
+    for (const { key: connection } of this.#waiting) {
       if (connection.pendingCount > 0) continue;
       this.#end(connection);
       if (--left === 0) return;

@@ -2,6 +2,7 @@
  * Lets large sessions close a few at a time, as when all clients shut down. A closeSession is
  * short whatever it will delete, so the scheduler cannot foresee its cost.
  */
+import { KeyedQueue } from "../../base/index.ts";
 import { CLOSING_COST_MAX } from "../sessions/closing-cost.ts";
 
 interface Requester {
@@ -15,7 +16,7 @@ const FREE_COST_MAX = CLOSING_COST_MAX / 200;
 
 export class SessionCloses {
   readonly closingCost: (sessionId: bigint) => number;
-  readonly #waiting = new Set<Requester>();
+  readonly #waiting = new KeyedQueue<Requester>();
   readonly #started = new Map<Requester, number>();
   #cost = 0;
 
@@ -45,7 +46,7 @@ export class SessionCloses {
       this.#started.delete(connection);
       this.#cost -= cost;
     }
-    for (const connection of this.#waiting) {
+    for (const { key: connection } of this.#waiting) {
       if (this.#cost >= CLOSING_COST_MAX) return;
       this.#waiting.delete(connection);
       connection.endDelay();

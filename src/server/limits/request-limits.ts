@@ -7,6 +7,7 @@
  * Limits are checked after a request was taken, so each connection may exceed them by one. Only a
  * long request needs room in `buffers` first.
  */
+import { KeyedQueue } from "../../base/index.ts";
 import type { RequestLimitSettings } from "../../config/index.ts";
 import { WireError } from "../../wire/index.ts";
 import { BufferLimits } from "./buffer-limits.ts";
@@ -39,7 +40,7 @@ export class RequestLimits {
   /** The memory of the requests above `jute.maxbuffer`, from their first byte on. */
   longBytes = 0;
   /** Connections held back, in order. */
-  readonly #held = new Set<LimitedConnection>();
+  readonly #held = new KeyedQueue<LimitedConnection>();
   #inFlight = 0;
   #largeBytes = 0;
   #bytes = 0;
@@ -117,7 +118,7 @@ export class RequestLimits {
     if (this.#held.has(connection) && !this.#mustHold(connection)) this.#release(connection);
     if (this.settings.requestThrottleMax === 0) return;
     // Other held connections may have no outstanding request whose end would release them.
-    for (const other of this.#held) {
+    for (const { key: other } of this.#held) {
       if (this.#isFull()) break;
       if (!this.#mustHold(other)) this.#release(other);
     }

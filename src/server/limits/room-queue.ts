@@ -2,6 +2,7 @@
  * The connections that wait for room for a long frame. Client addresses take turns, so that one
  * with many connections delays the others no more than one with a single connection does.
  */
+import { KeyedQueue } from "../../base/index.ts";
 
 export interface RoomWaiter {
   readonly address: string;
@@ -13,8 +14,8 @@ export interface RoomWaiter {
 
 export class RoomQueue {
   size = 0;
-  /** The address whose turn it is comes first. No set is empty. */
-  readonly #byAddress = new Map<string, Set<RoomWaiter>>();
+  /** The address whose turn it is comes first. No queue is empty. */
+  readonly #byAddress = new KeyedQueue<string, KeyedQueue<RoomWaiter>>();
 
   get isEmpty(): boolean {
     return this.size === 0;
@@ -22,9 +23,10 @@ export class RoomQueue {
 
   /** A waiter that is there already keeps its place. */
   add(waiter: RoomWaiter): void {
-    const waiters = this.#byAddress.get(waiter.address) ?? new Set();
+    const waiters = this.#byAddress.get(waiter.address) ?? new KeyedQueue<RoomWaiter>();
     if (!waiters.has(waiter)) this.size += 1;
-    this.#byAddress.set(waiter.address, waiters.add(waiter));
+    waiters.add(waiter);
+    this.#byAddress.add(waiter.address, waiters);
   }
 
   delete(waiter: RoomWaiter): void {
@@ -35,8 +37,7 @@ export class RoomQueue {
   }
 
   peek(): RoomWaiter | undefined {
-    if (this.isEmpty) return undefined;
-    return this.#byAddress.values().next().value?.values().next().value;
+    return this.#byAddress.peek()?.value.peek()?.key;
   }
 
   /** Removes the first waiter, and moves the others of its address to the end. */
@@ -46,6 +47,6 @@ export class RoomQueue {
     this.delete(first);
     const others = this.#byAddress.get(first.address);
     this.#byAddress.delete(first.address);
-    if (others !== undefined) this.#byAddress.set(first.address, others);
+    if (others !== undefined) this.#byAddress.add(first.address, others);
   }
 }

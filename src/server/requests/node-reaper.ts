@@ -4,7 +4,7 @@
  * it proposes a deleteContainer transaction, within an optional rate limit. The tree decides which
  * nodes are due. Nothing waits for the outcome: the next scan finds a node that was not removed.
  */
-import type { Clock } from "../../base/index.ts";
+import { KeyedQueue, type Clock } from "../../base/index.ts";
 import { isDue, type DataTree } from "../../tree/index.ts";
 import { ErrorCode, JuteWriter, OpCode } from "../../wire/index.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -37,7 +37,7 @@ export class NodeReaper {
   #scan: { readonly tree: DataTree; readonly paths: Iterator<string> } | undefined;
   #nextScanMs = -Infinity;
   /** The nodes that were found due, oldest first. */
-  readonly #due = new Set<string>();
+  readonly #due = new KeyedQueue<string>();
   /** Number of nodes that may be removed now; a fraction is carried over. */
   #allowance = 1;
   /** The removals since all were last seen to be applied, and the zxid of the newest. */
@@ -91,7 +91,7 @@ export class NodeReaper {
     this.#allowance = Math.min(this.#allowance + perStep, Math.max(1, perStep));
     if (this.#replica.tree.lastProcessedZxid >= this.#pending.zxid) this.#pending.count = 0;
     let examined = 0;
-    for (const path of this.#due) {
+    for (const { key: path } of this.#due) {
       const isFull = this.#allowance < 1 || this.#pending.count >= PENDING_MAX;
       if (isFull || ++examined > EXAMINED_MAX) return;
       this.#due.delete(path);

@@ -5,7 +5,7 @@
  * submits createSession and closeSession through its host, and is called when they are applied. It
  * opens and ends local sessions alone, and makes them global when they need it.
  */
-import { SessionMap, type Clock, type Logger } from "../../base/index.ts";
+import { KeyedQueue, SessionMap, type Clock, type Logger } from "../../base/index.ts";
 import type { SessionOwner } from "../../tree/index.ts";
 import {
   ErrorCode,
@@ -102,7 +102,7 @@ export class SessionService {
   /** Connections that wait for the leader's answer about their session, one per question. */
   readonly #revalidating = new Map<bigint, ClientConnection[]>();
   /** When to repeat each closeSession whose client is gone. This outlasts a change of the role. */
-  readonly #abandonedCloses = new Map<bigint, number>();
+  readonly #abandonedCloses = new KeyedQueue<bigint, number>();
   readonly #touches = new SessionTouches();
   #isReadOnly = false;
   #hasLocalOverdue = false;
@@ -289,7 +289,7 @@ export class SessionService {
   closeAbandoned({ sessionId }: Pick<ClientConnection, "sessionId">): void {
     // The map must stay in due order.
     this.#abandonedCloses.delete(sessionId);
-    this.#abandonedCloses.set(sessionId, this.#clock.monotonicMs() + REPEAT_CLOSE_MS);
+    this.#abandonedCloses.add(sessionId, this.#clock.monotonicMs() + REPEAT_CLOSE_MS);
   }
 
   /** True if a session is global, or local to this server. */
@@ -451,7 +451,7 @@ export class SessionService {
 
   #repeatCloses(): void {
     let count = 0;
-    for (const [sessionId, dueMs] of this.#abandonedCloses) {
+    for (const { key: sessionId, value: dueMs } of this.#abandonedCloses) {
       if (dueMs > this.#clock.monotonicMs() || ++count > EXPIRED_PER_TURN_MAX) return;
       this.#abandonedCloses.delete(sessionId);
       if (this.knows(sessionId)) this.end(sessionId);
