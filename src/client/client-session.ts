@@ -5,6 +5,8 @@ import type { Caller } from "./caller.ts";
 import type { ErrorListener, FailureContext, StateListener } from "./client-events.ts";
 import type { RequestOptions } from "./client-options.ts";
 import type { SessionState } from "./session/session-request.ts";
+import type { Watcher } from "./session/watch-table.ts";
+import { SideWatch } from "./side-watch.ts";
 import { sessionStates } from "./streams.ts";
 
 /** Returns a client's TLS options, for another connection to its server. Not for users. */
@@ -97,6 +99,17 @@ export abstract class ClientSession implements AsyncDisposable {
   /** The path that is prepended to all paths of this client; "" when there is none. */
   get chroot(): string {
     return this.#caller.chroot.prefix;
+  }
+
+  /** How many znodes a bulk operation handles at a time. @internal */
+  get batchMax(): number {
+    return this.#caller.batchMax;
+  }
+
+  /** Begins to set a `SideWatch`; returns null while there is no server. @internal */
+  watchAside(path: string, watcher: Watcher): SideWatch | null {
+    const { server } = this;
+    return server === null ? null : new SideWatch(this.#caller, server, path, watcher);
   }
 
   /** Calls `listener` with every new state; the returned function removes the listener. */

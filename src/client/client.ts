@@ -11,8 +11,10 @@ import { writeMultiRequest, writePathVersionRequest, writeReadRequest } from "..
 import { writeReconfigRequest, writeSetAclRequest, writeSetDataRequest } from "../wire/index.ts";
 import { STORED_OWNER_PROBE } from "../wire/index.ts";
 import type { Acl, JuteReader, JuteWriter, Stat } from "../wire/index.ts";
+import { addWatch } from "./add-watch.ts";
 import * as rules from "./argument-rules.ts";
 import { checkArgument, checkOptions, is } from "./arguments.ts";
+import { readChildren } from "./bulk-reads.ts";
 import type { CallParts } from "./call.ts";
 import { Caller } from "./caller.ts";
 import { createOrSet, createProtected, createWithParents } from "./protected-create.ts";
@@ -25,7 +27,6 @@ import type { ChangesOptions, RequestOptions, WatchOptions } from "./client-opti
 import { ClientSession } from "./client-session.ts";
 import { deleteSubtree } from "./delete-subtree.ts";
 import { textOf, toJson, valueOf, type TextAndStat, type ValueAndStat } from "./node-values.ts";
-import { readChildren } from "./read-children.ts";
 import { CONFIG_PATH, encodeChange, readEnsembleConfig } from "./reconfiguration.ts";
 import type { EnsembleConfig, MembershipChange } from "./reconfiguration.ts";
 import { readAclAndStat, readChildrenAndStat, readDataAndStat } from "./replies.ts";
@@ -240,7 +241,7 @@ export class EnsembleClient extends ClientSession {
     options: ReadOptions = {},
   ): Promise<Map<string, DataAndStat>> {
     const listed = await this.getChildren(path, options);
-    return readChildren(this, path, listed, { ...options, batchMax: this.#caller.batchMax });
+    return readChildren(this, path, listed, options);
   }
 
   /** Returns the number of nodes below a node, at any depth. */
@@ -297,13 +298,8 @@ export class EnsembleClient extends ClientSession {
   async addWatch(path: string, watcher: Watcher, options: AddWatchOptions = {}): Promise<void> {
     checkArgument("watch", "watcher", watcher, is.function);
     checkOptions("watch", options, rules.watchRules);
-    const kind = options.recursive === true ? "persistentRecursive" : "persistent";
-    const watch = { kind, path: this.#serverPath("watch", path), watcher } as const;
-    const parts = { op: OpCode.addWatch, action: "watch", path, watch, read: readNothing };
-    await this.#caller.call(parts, options, (writer) => {
-      writer.writeString(watch.path);
-      writer.writeInt(kind === "persistent" ? 0 : 1);
-    });
+    checkPath("watch", path);
+    await addWatch(this.#caller, path, watcher, options);
   }
 
   /**

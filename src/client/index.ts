@@ -1,6 +1,7 @@
 /** Public API of `client/`: connects to an ensemble and sends requests. */
 /// <reference types="node" preserve="true" />
 export { checkArgument, checkOptions, is, type Rule, type Rules } from "./arguments.ts";
+export { mapInBatches } from "./bulk-reads.ts";
 export { createMarked, deleteForSure } from "./protected-create.ts";
 export type { CreatedNode } from "./protected-create.ts";
 export { combineChanges, snapshotSink, type ChangeSet } from "./changes/follow-changes.ts";
@@ -41,6 +42,7 @@ export type { SessionState } from "./session/session-request.ts";
 export { SessionEndedError } from "./session/session-signal.ts";
 export { tellOfRemoval } from "./session/watch-table.ts";
 export type { WatchEvent, WatchEventType, Watcher } from "./session/watch-table.ts";
+export type { SideWatch } from "./side-watch.ts";
 export { withStoredOwner } from "./stored-owner.ts";
 export { Transaction } from "./transaction-builder.ts";
 export type { CreateInTransaction } from "./transaction-builder.ts";

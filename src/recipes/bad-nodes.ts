@@ -1,5 +1,5 @@
 /** Tracks nodes that a recipe cannot use, and reports each once. */
-import { ZkError, type DataAndStat, type EnsembleClient } from "../client/index.ts";
+import { ZkError, mapInBatches, type DataAndStat, type EnsembleClient } from "../client/index.ts";
 import { joinPath } from "../wire/index.ts";
 import { catchUp, childrenOf } from "./nodes.ts";
 import { inAnySession, isRefusal, orNull, requestOptions, unlessAborted } from "./retry.ts";
@@ -64,15 +64,14 @@ export class BadNodes {
     const names = await inAnySession(client, signal, list);
     this.keepOnly(folder, names);
     const children = new Map<string, DataAndStat>();
-    const reading = names.map(async (name) => {
+    const reading = mapInBatches(client, names, async (name) => {
       const path = joinPath(folder, name);
-      const read = inAnySession(client, signal, () => {
+      const found = await inAnySession(client, signal, () => {
         return this.unlessRefused(path, client.getData(path));
       });
-      const found = await unlessAborted(signal, read);
       if (found !== null) children.set(name, found);
     });
-    await Promise.all(reading);
+    await unlessAborted(signal, reading);
     return children;
   }
 }

@@ -54,7 +54,8 @@ export async function* scanSubtree(
       return [];
     }
   };
-  for await (const { done } of walkSubtree([{ path: root, depth: 0 }], read)) yield done;
+  const walk = walkSubtree([{ path: root, depth: 0 }], read, { batchMax: client.batchMax });
+  for await (const { done } of walk) yield done;
 }
 
 /**

@@ -2,7 +2,7 @@
  * Finds what a cache has missed. Servers drop the events of a node that the client may not read,
  * and in ZooKeeper's protocol the change of an ACL has none. Only a request per node shows that.
  */
-import { hasCode, type EnsembleClient } from "../../client/index.ts";
+import { hasCode, mapInBatches, type EnsembleClient } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
 import { inAnySession, isRefusal, orNull } from "../retry.ts";
 import { isSameVersion, type CachedTree } from "./cached-tree.ts";
@@ -10,8 +10,6 @@ import { isSameVersion, type CachedTree } from "./cached-tree.ts";
 /** These two limit what an idle cache costs, whatever its size and its `checkMs`. */
 const STEP_NODES = 20;
 const STEP_INTERVAL_MS = 5000;
-/** How many requests may be under way. */
-const REQUESTS_MAX = 250;
 
 /** The cache, as its audit sees it. */
 interface Subject {
@@ -65,9 +63,7 @@ export class CacheAudit {
   }
 
   async #compareAll(paths: readonly string[]): Promise<void> {
-    for (let from = 0; from < paths.length; from += REQUESTS_MAX) {
-      await Promise.all(paths.slice(from, from + REQUESTS_MAX).map((path) => this.#compare(path)));
-    }
+    await mapInBatches(this.#subject.client, paths, (path) => this.#compare(path));
   }
 
   /**

@@ -55,7 +55,7 @@ export class TreeCache implements Disposable {
   readonly #client: EnsembleClient;
   readonly #bytesMax: number;
   readonly #tree = new CachedTree();
-  readonly #backlog = new ReadBacklog((path, isDeep) => this.#read(path, isDeep));
+  readonly #backlog: ReadBacklog;
   readonly #life: Lifetime;
   readonly #readers: Readers<CacheChange>;
   readonly #bad: BadNodes;
@@ -73,6 +73,7 @@ export class TreeCache implements Disposable {
     this.#client = client;
     this.path = path;
     this.#bytesMax = bytesMax;
+    this.#backlog = new ReadBacklog((one, isDeep) => this.#read(one, isDeep), client.batchMax);
     this.#life = new Lifetime(client, { action: "keep the cache", path });
     this.#life.onEnd(() => client.removeWatcher(path, this.#onEvent));
     tellOfRemoval(this.#onEvent);

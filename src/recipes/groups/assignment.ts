@@ -3,7 +3,7 @@
  * rolling deployment can add and remove items. With identical lists, the assignment matches
  * kazoo's.
  */
-import { ZkError, type EnsembleClient } from "../../client/index.ts";
+import { ZkError, mapInBatches, type EnsembleClient } from "../../client/index.ts";
 import { onAbort } from "../../system/index.ts";
 import { joinPath } from "../../wire/index.ts";
 import { KeptNode } from "../kept-node.ts";
@@ -57,7 +57,9 @@ export class Assignment {
       (one, other) => byCodePoint(idOf(one), idOf(other)) || byCodePoint(one, other),
     );
     if (!sorted.includes(own)) return null;
-    const read = await Promise.all(sorted.map((member) => this.#read(member, turn, endTurn)));
+    const read = await mapInBatches(this.#client, sorted, (member) =>
+      this.#read(member, turn, endTurn),
+    );
     const lists = read.filter((list) => list !== null);
     if (lists.length < sorted.length) {
       // Such a member divides its own items by their position, whatever the others do.
@@ -93,11 +95,11 @@ export class Assignment {
 
   async #reportUnowned(turn: AbortSignal): Promise<void> {
     await pauseBeforeRetry(turn, GRACE_MS);
-    const left: string[] = [];
-    for (const item of this.#items) {
+    const contenders = await mapInBatches(this.#client, this.#items, (item) => {
       const fetchOnce = () => childrenOf(this.#client, this.lockOf(item), {});
-      if ((await inAnySession(this.#client, turn, fetchOnce)).length === 0) left.push(item);
-    }
+      return inAnySession(this.#client, turn, fetchOnce);
+    });
+    const left = this.#items.filter((_, at) => contenders[at]?.length === 0);
     if (left.length === 0 || turn.aborted) return;
     const context = { action: "share the items of", path: this.#path };
     const reason =

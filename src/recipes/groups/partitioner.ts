@@ -3,7 +3,7 @@
  * held until its owner has finished, so an item never has two owners. Compatible with kazoo's
  * `SetPartitioner`: same nodes, same assignment.
  */
-import { checkArgument, checkOptions, is } from "../../client/index.ts";
+import { checkArgument, checkOptions, is, mapInBatches } from "../../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
 import { checkClientAndPath } from "../checks.ts";
@@ -114,7 +114,7 @@ export class Partitioner {
       party.close();
       // It ends the watches of the lists.
       party.endTurn();
-      await Promise.all([...holds.values()].map((hold) => hold.release()));
+      await mapInBatches(this.#client, [...holds.values()], (hold) => hold.release());
       await member.remove();
     }
   }
@@ -126,14 +126,15 @@ export class Partitioner {
     party: Party,
     turn: AbortSignal,
   ): Promise<boolean> {
+    const wanted = new Set(items);
     for (const [item, hold] of holds) {
-      if (items.includes(item) && hold.isHeld) continue;
+      if (wanted.has(item) && hold.isHeld) continue;
       holds.delete(item);
       hold.signal.removeEventListener("abort", party.endTurn);
       await hold.release();
     }
     const missing = items.filter((item) => !holds.has(item));
-    const attempts = missing.map(async (item) => {
+    const acquire = async (item: string): Promise<void> => {
       const path = this.#assignment.lockOf(item);
       const hold = await new Lock(this.#client, path, { layout: "kazoo" }).acquire({
         signal: turn,
@@ -141,10 +142,14 @@ export class Partitioner {
       holds.set(item, Hold.lend(hold));
       hold.signal.addEventListener("abort", party.endTurn);
       if (hold.signal.aborted) party.endTurn();
+    };
+    // All attempts must have ended before a failure is thrown, or a late lock would stay held.
+    const failures: unknown[] = [];
+    await mapInBatches(this.#client, missing, async (item) => {
+      if (turn.aborted || failures.length > 0) return;
+      await acquire(item).catch((error: unknown) => failures.push(error));
     });
-    for (const attempt of await Promise.allSettled(attempts)) {
-      if (attempt.status === "rejected" && !turn.aborted) throw attempt.reason as unknown;
-    }
+    if (failures.length > 0 && !turn.aborted) throw failures[0];
     return !turn.aborted;
   }
 }

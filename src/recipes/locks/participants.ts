@@ -1,5 +1,5 @@
 /** Who holds a lock, a permit or the leadership, and who waits. */
-import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
+import { mapInBatches, type EnsembleClient, type RequestOptions } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
 import { signalOf } from "../checks.ts";
 import { catchUp, childrenOf } from "../nodes.ts";
@@ -48,14 +48,14 @@ export async function readParticipants(
     stat: (path: string) => client.exists(path, limited),
   };
   const describe = async ({ folder, names }: Lineup): Promise<Participant[]> => {
-    const reading = names.map(async (name) => {
+    const read = await mapInBatches(client, names, async (name) => {
       const path = joinPath(folder, name);
       const found = await orNull(client.getData(path, limited), "noNode");
       if (found === null) return [];
       const id = found.data?.toString() ?? "";
       return [{ id, path, token: found.stat.czxid, isReader: isReader(name) }];
     });
-    return (await Promise.all(reading)).flat();
+    return read.flat();
   };
   await catchUp(client, signal);
   return inAnySession(client, signal, async () => {

@@ -3,7 +3,7 @@
  * nodes first, and then looks for those of the others, so of two that race, at least one refuses.
  * Only a child with a telling name costs a request: it may also be a leftover, or a nested path.
  */
-import { ZkError, hasCode, type EnsembleClient } from "../../client/index.ts";
+import { ZkError, hasCode, mapInBatches, type EnsembleClient } from "../../client/index.ts";
 import { baseName, joinPath } from "../../wire/index.ts";
 import { childrenOf } from "../nodes.ts";
 import { inAnySession, requestOptions } from "../retry.ts";
@@ -11,8 +11,6 @@ import { RUN_NODES } from "../run-format.ts";
 import { foreignProblem, isContender } from "./lock-layouts.ts";
 import { KAZOO_PERMIT, PERMIT_NAME, semaphoreLayouts } from "./semaphore-layouts.ts";
 
-/** How many requests may be under way. */
-const REQUESTS_MAX = 100;
 /** For how many paths a client remembers the folders. */
 const PATHS_MAX = 100;
 
@@ -86,18 +84,15 @@ async function findKazooPermit(listing: Listing): Promise<string | undefined> {
   const [oldest = path] = byPath.keys();
   if (byPath.size > PATHS_MAX) byPath.delete(oldest);
 
-  const isPermit = async (name: string): Promise<boolean> => {
+  let permit: string | undefined;
+  const unknown = names.filter((name) => !folders.has(name));
+  await mapInBatches(client, unknown, async (name) => {
+    if (permit !== undefined) return;
     const stat = await client.exists(joinPath(path, name), requestOptions(signal));
     if (stat?.ephemeralOwner === 0n) folders.add(name);
-    return stat !== null && stat.ephemeralOwner !== 0n;
-  };
-  const unknown = names.filter((name) => !folders.has(name));
-  for (let from = 0; from < unknown.length; from += REQUESTS_MAX) {
-    const batch = unknown.slice(from, from + REQUESTS_MAX);
-    const index = (await Promise.all(batch.map(isPermit))).indexOf(true);
-    if (index >= 0) return batch[index];
-  }
-  return undefined;
+    else if (stat !== null) permit ??= name;
+  });
+  return permit;
 }
 
 async function findBelow(

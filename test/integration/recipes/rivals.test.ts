@@ -73,9 +73,9 @@ test.for(["leases", "locks", "lock", "ab".repeat(16)])(
   },
 );
 
-test("a lock asks about each nested folder once, and about 100 at a time", async () => {
+test("a lock asks about each nested folder once, and about one batch at a time", async () => {
   await steady.create("/folders");
-  const names = Array.from({ length: 250 }, (_, index) => String(index).padEnd(32, "a"));
+  const names = Array.from({ length: 2500 }, (_, index) => String(index).padEnd(32, "a"));
   await steady.multi(names.map((name) => ({ type: "create", path: `/folders/${name}` })));
   const exists = steady.exists.bind(steady);
   const counts = { all: 0, open: 0, openMax: 0 };
@@ -87,7 +87,7 @@ test("a lock asks about each nested folder once, and about 100 at a time", async
   });
   onTestFinished(() => spy.mockRestore());
   for (let turn = 0; turn < 3; turn++) await (await locks.lock!(steady, "/folders")).release();
-  expect(counts).toEqual({ all: 250, open: 0, openMax: 100 });
+  expect(counts).toEqual({ all: 2500, open: 0, openMax: 250 });
 
   await steady.create(`/folders/${"f".repeat(32)}`, "", { mode: "ephemeral" });
   await expect(locks.lock!(steady, "/folders")).rejects.toMatchObject(REFUSAL);
