@@ -60,7 +60,7 @@ release compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,impo
   test/compat/{tenants-*,upgrade-with-stop,zk-server}.test.ts
 release compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \
   test/compat/{default-codes,differential,exactly-once,kazoo,other-clients,quotas}.test.ts \
-  test/compat/{outside-curator,session-keys,shared-recipes,support}.test.ts
+  test/compat/{outside-curator,queue-backlog,session-keys,shared-recipes,support}.test.ts
 extended compat-security "${vitest[@]}" \
   test/compat/{audit,decrypt,*kerberos,operator-certificates,*sasl,stores,*tls,tokens}.test.ts
 extended compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts

@@ -53,6 +53,7 @@ export const BENCHMARKS: ReadonlyMap<string, Benchmark> = new Map(
       file: "operator.ts",
       measures: "the operator with 500 Ensembles and 2,000 tenants",
     },
+    queue: { file: "queue.ts", measures: "the cost of a queue's item, beside Curator" },
     restart: { file: "restart.ts", measures: "a start with a large tree" },
     sites: { file: "sites.ts", measures: "the cost of distance between data centres" },
     sizes: { file: "sizes.ts", measures: "the memory of nodes, watches and sessions" },

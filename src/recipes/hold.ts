@@ -40,6 +40,7 @@ export class Hold implements AsyncDisposable {
     client: EnsembleClient,
     { path, stat }: CreatedNode,
     remove: () => Promise<void>,
+    isInUse: (() => Promise<boolean>) | undefined,
   ) {
     this.#remove = remove;
     this.#client = client;
@@ -47,22 +48,24 @@ export class Hold implements AsyncDisposable {
     this.token = stat.czxid;
     const forget = onAbort(client.sessionSignal, (reason) => this.#lose(reason));
     onAbort(this.#watching.signal, forget);
-    void this.#watchNode();
+    void this.#watchNode(isInUse);
   }
 
   /**
    * Returns the hold of `node`; null unless the node's session is certain to live.
    *
    * @param remove deletes the node at the release, and never rejects.
+   * @param isInUse is asked before each read of the node. False ends the watch.
    * @internal
    */
   static of(
     client: EnsembleClient,
     node: CreatedNode,
     remove = (): Promise<void> => deleteForSure(client, node.path),
+    isInUse?: () => Promise<boolean>,
   ): Hold | null {
     const isCertain = Hold.isOfSession(client, node) && !client.sessionSignal.aborted;
-    return isCertain ? new Hold(client, node, remove) : null;
+    return isCertain ? new Hold(client, node, remove, isInUse) : null;
   }
 
   /** Whether `node` belongs to the client's present session. @internal */
@@ -141,11 +144,12 @@ export class Hold implements AsyncDisposable {
   }
 
   /** Ends the hold when somebody else deletes its node. */
-  async #watchNode(): Promise<void> {
+  async #watchNode(isInUse: (() => Promise<boolean>) | undefined): Promise<void> {
     const client = this.#client;
     const path = this.path;
     try {
       await watchLoop(client, path, this.#watching.signal, async (watch) => {
+        if (isInUse !== undefined && !(await isInUse())) return false;
         if (!this.#isReleased) await client.getData(path, { watch });
         return !this.#isReleased;
       });

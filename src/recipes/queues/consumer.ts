@@ -4,12 +4,14 @@
  * first free item, the second the next, and so on. A claim also deletes the waiter's node, which
  * preserves that order. Only the first few waiters watch the queue.
  */
-import { deleteForSure, type ReadOptions } from "../../client/index.ts";
+import { deleteForSure, type ReadOptions, type Watcher } from "../../client/index.ts";
 import { baseName, joinPath } from "../../wire/index.ts";
 import { watchIfExists } from "../nodes.ts";
 import { inAnySession, requestOptions } from "../retry.ts";
 import { untilWoken } from "../wake-up.ts";
+import type { Backlog } from "./backlog.ts";
 import type { ItemReader } from "./item-reader.ts";
+import type { Listing } from "./listing.ts";
 import { claimItem, type Delivery, type QueueContext } from "./queue-item.ts";
 import { WAITER_NAME, postponementsAmong, waitersAmong } from "./queue-layouts.ts";
 
@@ -23,7 +25,7 @@ const SLEEP_MS_MAX = 60_000;
 export interface ConsumerParts {
   readonly place: QueueContext;
   readonly reader: ItemReader;
-  readonly dueMsOf: (name: string) => number;
+  readonly backlog: Backlog;
   /** Runs `attempt`, creating the parent nodes if they are missing. */
   readonly withFolders: <T>(attempt: () => Promise<T>) => Promise<T>;
   readonly signal: AbortSignal | undefined;
@@ -31,12 +33,12 @@ export interface ConsumerParts {
 
 /** A snapshot of the queue. */
 interface QueueState {
-  /** The items without a claim that are due, in their order. */
+  /** The first items that are due and unclaimed: one for this consumer, and each waiter ahead. */
   readonly due: readonly string[];
   /** How long it takes until another one is due. */
   readonly waitMs: number;
   readonly waiters: readonly string[];
-  /** The postponement nodes, by item name. */
+  /** The postponement nodes that have expired, by item name. */
   readonly postponements: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -57,11 +59,10 @@ export class Consumer {
   async tryTake(): Promise<Delivery | null> {
     for (;;) {
       const state = await this.#readState();
-      if (state.due.length === 0) return null;
-      for (const name of state.due) {
-        const delivery = await this.#claim(name, state);
-        if (delivery !== null) return delivery;
-      }
+      const [name] = state.due;
+      if (name === undefined) return null;
+      const delivery = await this.#claim(name, state);
+      if (delivery !== null) return delivery;
     }
   }
 
@@ -134,10 +135,12 @@ export class Consumer {
 
   /** @param watchFor sets watches on `paths`, and returns the longest sleep. */
   async #sleep(paths: string[], watchFor: (wake: () => void) => Promise<number>): Promise<void> {
-    const { place, signal } = this.#parts;
+    const { place, backlog, signal } = this.#parts;
     let timer: NodeJS.Timeout | undefined;
+    let watcher: Watcher | undefined;
     try {
       await untilWoken(place.client, paths, signal, async (wake) => {
+        watcher = wake;
         const waitMs = Math.min(await watchFor(wake), SLEEP_MS_MAX);
         signal?.throwIfAborted();
         if (waitMs > 0) timer = setTimeout(wake, waitMs);
@@ -145,6 +148,7 @@ export class Consumer {
       });
     } finally {
       clearTimeout(timer);
+      if (watcher !== undefined) backlog.unwatch(watcher);
     }
   }
 
@@ -159,6 +163,7 @@ export class Consumer {
     const { place, reader, signal } = this.#parts;
     const node = await reader.read(name, signal);
     if (node === "bad") this.#bad.add(name);
+    if (node === "gone") place.onDeleted(name);
     if (typeof node === "string") return null;
     const spent = [...(postponements.get(name) ?? []), ...(this.#own === "" ? [] : [this.#own])];
     return claimItem(place, node, spent, signal);
@@ -170,32 +175,49 @@ export class Consumer {
   }
 
   async #list(options: ReadOptions): Promise<QueueState> {
-    const { place, reader, dueMsOf, withFolders } = this.#parts;
-    const { client, items, claims } = place;
-    const [all, { children: side }] = await withFolders(() =>
-      Promise.all([client.getChildren(items, options), client.getChildren(claims, options)]),
-    );
+    const { place, backlog, withFolders } = this.#parts;
+    const { client, claims } = place;
+    for (;;) {
+      const [listing, { children: side }] = await withFolders(() =>
+        Promise.all([backlog.read(options), client.getChildren(claims, options)]),
+      );
+      backlog.claimCount = side.length;
+      const state = await this.#stateOf(listing, side, options.signal);
+      if (state !== null) return state;
+    }
+  }
+
+  /**
+   * Returns null if the listing is used up.
+   *
+   * @param side the children of the claims path.
+   */
+  async #stateOf(
+    listing: Listing,
+    side: readonly string[],
+    signal: AbortSignal | undefined,
+  ): Promise<QueueState | null> {
     const nowMs = Date.now();
+    listing.advance(nowMs);
+    let { nextDueMs } = listing;
     const taken = new Set(side);
-    const dueMs = new Map(reader.itemsAmong(all.children).map((name) => [name, 0]));
     const postponements = new Map<string, string[]>();
-    for (const { name, item, dueMs: ownMs } of postponementsAmong(side)) {
-      const before = dueMs.get(item);
-      // A consumer of another library has taken the item.
-      if (before === undefined && ownMs <= nowMs) this.#remove(name);
-      if (before === undefined) continue;
-      dueMs.set(item, Math.max(before, ownMs));
-      postponements.set(item, [...(postponements.get(item) ?? []), name]);
+    for (const { name, item, dueMs } of postponementsAmong(side)) {
+      if (dueMs > nowMs) {
+        taken.add(item);
+        nextDueMs = Math.min(nextDueMs, dueMs);
+      } else if (listing.has(item)) {
+        postponements.set(item, [...(postponements.get(item) ?? []), name]);
+      } else {
+        // A consumer of another library has taken the item, or it is newer than the listing.
+        this.#remove(name);
+      }
     }
-    const due: string[] = [];
-    let waitMs = Infinity;
-    for (const [name, ownMs] of dueMs) {
-      if (taken.has(name) || this.#bad.has(name)) continue;
-      const leftMs = Math.max(ownMs, dueMsOf(name)) - nowMs;
-      if (leftMs <= 0) due.push(name);
-      else waitMs = Math.min(waitMs, leftMs);
-    }
-    return { due: due.sort(), waitMs, waiters: waitersAmong(side), postponements };
+    const waiters = waitersAmong(side);
+    const count = Math.max(waiters.indexOf(this.#own), 0) + 1;
+    const isFree = (name: string): boolean => !taken.has(name) && !this.#bad.has(name);
+    const due = await this.#parts.backlog.firstFree(listing, count, isFree, signal);
+    return due && { due, waitMs: nextDueMs - Date.now(), waiters, postponements };
   }
 
   #remove(name: string): void {

@@ -40,8 +40,8 @@ import {
   requestOptions,
   pauseBeforeRetry,
 } from "../retry.ts";
-import { TICKET_PREFIX, postponementName, postponementsAmong } from "./queue-layouts.ts";
-import type { QueueLayout } from "./queue-layouts.ts";
+import { SEQUENCE_DIGITS, TICKET_PREFIX, postponementName } from "./queue-layouts.ts";
+import { postponementsAmong, type QueueLayout } from "./queue-layouts.ts";
 
 /** Where the nodes of a queue are. */
 export interface QueueContext {
@@ -49,6 +49,8 @@ export interface QueueContext {
   readonly layout: QueueLayout;
   readonly items: string;
   readonly claims: string;
+  /** Called when a consumer has deleted an item, or found it missing. */
+  readonly onDeleted: (name: string) => void;
 }
 
 /** Options of `QueueItem.done`. */
@@ -112,7 +114,6 @@ export interface ItemNode {
 const COUNT_BYTES = 4;
 /** The child of an item that exists only within a transaction. */
 const TALLY = "delivery";
-const SEQUENCE_DIGITS = 10;
 
 /** @throws ZkError `marshallingError` when the node cannot be an item of this queue. */
 export function decodeItem(
@@ -200,7 +201,8 @@ class Claim {
       await this.#finish(requestOptions(signal));
       return null;
     }
-    const hold = Hold.of(client, { path: this.#ticket, stat }, () => this.remove());
+    const ticket = { path: this.#ticket, stat };
+    const hold = Hold.of(client, ticket, () => this.remove(), this.#isUnfinished);
     if (hold === null) return null;
     void this.#followItem(hold);
     const release = async (options?: ReleaseOptions): Promise<void> => {
@@ -247,18 +249,21 @@ class Claim {
     const { signal } = this.#removal;
     try {
       await watchLoop(client, path, signal, async (watch) => {
-        // A change by the item's own `done` needs no new read.
-        await this.#finishing;
-        if (this.#isDone || signal.aborted) return false;
+        if (!(await this.#isUnfinished()) || signal.aborted) return false;
         return (await client.exists(path, { watch }))?.czxid === this.#node.stat.czxid;
       });
     } catch (error) {
       if (isRefusal(client, error)) client.reportError(error, { action: "watch the item", path });
       return;
     }
-    await this.#finishing;
-    if (!this.#isDone) await hold.release();
+    if (await this.#isUnfinished()) await hold.release();
   }
+
+  /** Waits for `done`, if it is under way: its own changes need no new read. */
+  readonly #isUnfinished = async (): Promise<boolean> => {
+    await this.#finishing;
+    return !this.#isDone;
+  };
 
   /** Creates ticket and claim; resolves with whether the delivery could be counted. */
   async #create(spent: readonly string[], signal: AbortSignal | undefined): Promise<boolean> {
@@ -338,6 +343,7 @@ class Claim {
     try {
       await commitOnce(client, [ticket, ...before, ...ops, ...after], signal);
       this.#isDone = true;
+      if (rest.length === 0) this.#place.onDeleted(this.#node.name);
     } catch (error) {
       if (error instanceof ZkError && error.outcomeUnknown) {
         throw asErrorOf("finish", path, signal, error);

@@ -35,6 +35,8 @@ export const WAITER_NAME = "waiter-";
 const WAITER = /^_c_[\da-f-]{36}-waiter-(-?\d+)$/u;
 /** Matches a postponement under the claims path: the due time and the item name. */
 const POSTPONEMENT = /^later-([\dA-F]+)-(.+)$/u;
+/** The digits that a server appends to the name of a sequential node. */
+export const SEQUENCE_DIGITS = 10;
 
 /** Curator's frames: a version, then a mark and a length before each message, then an end mark. */
 const FRAMES_VERSION = Buffer.of(0, 1, 0, 1);
@@ -74,6 +76,17 @@ export const queueLayouts: Readonly<Record<QueueLayoutName, QueueLayout>> = {
   kazoo: { ...kazoo, folders: (path) => [joinPath(path, "entries"), joinPath(path, "taken")] },
   "kazoo-simple": kazoo,
 };
+
+/** Returns the number at the end of a sequential node's name; null if there is none. */
+export function sequenceNumberOf(name: string): number | null {
+  const digits = name.slice(-SEQUENCE_DIGITS);
+  return /^\d+$/u.test(digits) ? Number(digits) : null;
+}
+
+/** Whether an item has more than its number in its name, so that a newer one may sort before it. */
+export function hasRank({ prefix }: QueueLayout, name: string): boolean {
+  return name.length !== prefix.length + SEQUENCE_DIGITS || sequenceNumberOf(name) === null;
+}
 
 /** Returns when an item is due, in ms since 1970; 0 if it has no delay. */
 export function dueMsOf(name: string): number {

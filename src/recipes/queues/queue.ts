@@ -13,6 +13,7 @@ import { withErrorContext } from "../error-context.ts";
 import { loopOver } from "../lifetime.ts";
 import { catchUp, ensureNode } from "../nodes.ts";
 import { inAnySession, requestOptions } from "../retry.ts";
+import { Backlog } from "./backlog.ts";
 import { Consumer } from "./consumer.ts";
 import { ItemReader } from "./item-reader.ts";
 import type { Delivery, QueueItem, QueueContext } from "./queue-item.ts";
@@ -55,6 +56,7 @@ export class Queue {
   readonly path: string;
   readonly #place: QueueContext;
   readonly #reader: ItemReader;
+  readonly #backlog: Backlog;
   readonly #order: QueueOrder;
   readonly #rankOf: (rank?: number) => string;
   readonly #sizeMax: number;
@@ -81,8 +83,11 @@ export class Queue {
     });
     checkArgument(MAKE, "claimsPath", options.claimsPath, isApart);
     this.path = path;
-    this.#place = { client, layout, items, claims: options.claimsPath ?? claims };
+    const onDeleted = (item: string): void => this.#backlog.deleted(item);
+    this.#place = { client, layout, items, claims: options.claimsPath ?? claims, onDeleted };
     this.#reader = new ItemReader(this.#place);
+    const dueTimeOf = order === "delay" ? dueMsOf : plausibleDueMsOf;
+    this.#backlog = new Backlog(this.#place, this.#reader, dueTimeOf);
     this.#order = order;
     this.#rankOf = rankOf;
     this.#sizeMax = options.sizeMax ?? SIZE_MAX;
@@ -191,7 +196,7 @@ export class Queue {
     return new Consumer({
       place: this.#place,
       reader: this.#reader,
-      dueMsOf: this.#order === "delay" ? dueMsOf : plausibleDueMsOf,
+      backlog: this.#backlog,
       withFolders: (attempt) => this.#withFolders(signal, attempt),
       signal,
     });

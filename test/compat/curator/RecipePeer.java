@@ -65,6 +65,14 @@ public class RecipePeer {
         }).buildQueue().start();
         return message.get();
       }
+      case "finish" -> {
+        var begun = new CountDownLatch(Integer.parseInt(words[2]) + 1);
+        queue(path, text -> {
+          begun.countDown();
+          if (begun.getCount() == 0) Thread.sleep(Long.MAX_VALUE);
+        }).buildQueue().start();
+        begun.await();
+      }
       case "add" -> {
         return words[2].equals("int64")
             ? new DistributedAtomicLong(client, path, RETRY).increment().postValue()

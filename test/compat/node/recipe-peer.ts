@@ -33,6 +33,14 @@ async function work(path: string, layout: LockLayoutName): Promise<void> {
   });
 }
 
+async function finish(queue: Queue, count: number): Promise<void> {
+  let left = count;
+  for await (const item of queue.items()) {
+    await item.done();
+    if (--left === 0) return;
+  }
+}
+
 function orUnknown(error: unknown): string {
   if (error instanceof ZkError && error.outcomeUnknown) return "unknown";
   throw error;
@@ -57,6 +65,8 @@ async function run(path: string, verb: string, kind: string, text: string): Prom
       return new Queue(client, path, { layout }).put(text).catch(orUnknown);
     case "work":
       return work(path, layout).catch(orUnknown);
+    case "finish":
+      return finish(new Queue(client, path, { layout }), Number(kind));
     case "write":
       return holds.get(path)!.transaction().create("/stale").commit();
     case "claim":

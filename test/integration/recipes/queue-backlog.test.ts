@@ -1,0 +1,24 @@
+/** Long queues on Ensemble, up to ten times the default `sizeMax`. @module-tag slow */
+import { expect, test } from "vitest";
+import { Queue } from "../../../src/index.ts";
+import { fillQueue } from "../../support/clients/fill-queue.ts";
+import { testBacklogs } from "../support/backlog-tests.ts";
+import { twoClients } from "../support/two-clients.ts";
+
+const { steady, shaky, cable, loseSession, loseReply, servers } = await twoClients();
+
+testBacklogs(() => servers, 100_000);
+
+test.each(["connection", "session"])("a lost %s between listing and claim", async (what) => {
+  const [own, other] = [new Queue(shaky, `/lost-${what}`), new Queue(steady, `/lost-${what}`)];
+  await fillQueue(steady, other, 300);
+  await (await own.take()).done();
+  const overtake = async () => (await other.take()).done();
+  // The consumer has chosen this item, and is reading it.
+  const chosen = "queue-0000000001";
+  let taking = Promise.resolve("");
+  const take = () => (taking = own.take().then(({ id }) => id));
+  if (what === "connection") await loseReply(chosen, take, overtake);
+  else await loseSession(overtake, () => Promise.race([cable.loseReplyTo(chosen), take()]));
+  expect(await taking).toBe("queue-0000000002");
+});
