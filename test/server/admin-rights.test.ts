@@ -341,8 +341,12 @@ test("tools log in when a report hides something, and say when they cannot", asy
   };
   const query = { filter: "", after: "", sort: "address" } as const;
   const [whole, partial] = [contextOf(SUPER), contextOf()];
-  expect(await listClients(whole, query)).toMatchObject({ isComplete: true, total: 2, gaps: [] });
-  expect(await listClients(partial, query)).toMatchObject({
+  expect(await listClients(whole, query, 50)).toMatchObject({
+    isComplete: true,
+    total: 2,
+    gaps: [],
+  });
+  expect(await listClients(partial, query, 50)).toMatchObject({
     ...{ isComplete: false, total: 2, sessions: [] },
     gaps: [{ unknown: expect.stringContaining("must log in as an administrator") }],
   });
