@@ -10,8 +10,6 @@ export interface ScriptDeps extends CommandDeps {
   readonly args: readonly string[];
   /** The command line that starts the watchdog's process. */
   readonly watchdog: readonly [string, ...string[]];
-  /** The file descriptors above 2 that the process has inherited. */
-  readonly descriptors: readonly number[];
   /** Calls the handler at each signal that is meant for a command, from now on. */
   readonly onRelayedSignal: (handler: (signal: NodeJS.Signals) => void) => void;
 }

@@ -127,7 +127,7 @@ export class ScriptRun {
     }
     this.stop.throwIfAborted();
     const env = { ...this.#deps.env, ENSEMBLE_LOCK_TOKEN: String(hold.token) };
-    const { watchdog, descriptors } = this.#deps;
+    const { watchdog, descriptors = [] } = this.#deps;
     const guard = { watchdog, session: client, hold };
     this.#command = new GuardedCommand({ ...guard, command, env, descriptors });
     const outcome = await this.#command.outcome;

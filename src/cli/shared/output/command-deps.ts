@@ -15,6 +15,8 @@ export interface CommandDeps {
   readonly stdin: Readable & { readonly isTTY?: boolean };
   readonly stdout: Screen;
   readonly stderr: Screen;
+  /** The file descriptors above 2 that the process has inherited, for programs that it runs. */
+  readonly descriptors?: readonly number[];
   readonly env: Environment;
   readonly clock: Clock;
   /** Calls the handler at each signal that asks the process to stop. */

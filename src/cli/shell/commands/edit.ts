@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { EnsembleError, decodeText, markedEncoding } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
 import { FileError, PRIVATE_FILE_MODE, readUserBytes } from "../../../system/files/index.ts";
+import { stdioWith } from "../../../system/watchdog/index.ts";
 import { TXN_BYTES_MAX, baseName, type Stat } from "../../../wire/index.ts";
 import { explainingSize } from "../data-file.ts";
 import { runProgram } from "../run-program.ts";
@@ -60,13 +61,16 @@ export const edit: ShellCommand = {
 
 /** Returns null, or the reason why the editor failed. */
 async function runEditor(
-  { deps: { env }, user }: ShellContext,
+  { deps: { env, descriptors = [] }, user }: ShellContext,
   file: string,
 ): Promise<string | null> {
   const editor = env["VISUAL"] || env["EDITOR"] || "vi";
   // The variable may have flags, as in "code --wait".
   const run = (): Promise<string | null> =>
-    runProgram(["/bin/sh", "-c", `${editor} "$1"`, "sh", file], { env, stdio: "inherit" });
+    runProgram(["/bin/sh", "-c", `${editor} "$1"`, "sh", file], {
+      env,
+      stdio: stdioWith(descriptors),
+    });
   const end = await (user === undefined ? run() : user.lend(run));
   return end && `the editor '${editor}' ${end}; set $VISUAL or $EDITOR to use another`;
 }

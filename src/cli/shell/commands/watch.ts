@@ -9,6 +9,7 @@ import {
   type WatchEvent,
   type WatchEventType,
 } from "../../../client/index.ts";
+import { stdioWith } from "../../../system/watchdog/index.ts";
 import { readCount } from "../../shared/option-values.ts";
 import { runProgram } from "../run-program.ts";
 import { wordAt, type ShellCommand } from "../shell-command.ts";
@@ -115,6 +116,7 @@ async function react(
 ): Promise<void> {
   const env = { ...deps.env, ENSEMBLE_WATCH_EVENT: names[type], ENSEMBLE_WATCH_PATH: path };
   // With JSON, standard output has nothing else.
-  const end = await runProgram(program, { env, signal, stdio: ["ignore", isJson ? 2 : 1, 2] });
+  const stdio = stdioWith(deps.descriptors ?? []).toSpliced(0, 2, "ignore", isJson ? 2 : 1);
+  const end = await runProgram(program, { env, signal, stdio });
   if (end !== null) remark(`'${program[0] ?? ""}' ${end}`);
 }
