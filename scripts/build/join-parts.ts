@@ -9,7 +9,7 @@ import { ROOT, isPackageFile } from "./module-ids.ts";
 
 /** What these files of `src/` load is joined. Each layer has what the earlier ones lack. */
 const LAYERS = {
-  program: "main/ensemble.ts",
+  program: "main/run-command.ts",
   "shell-options": "cli/shell/command.ts",
   connection: "cli/shared/access/connect.ts",
   shell: "cli/shell/run.ts",

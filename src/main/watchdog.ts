@@ -2,6 +2,7 @@
  * The process that `ensemble lock` starts as the parent of a command. It loads little, and ends
  * when the command's process group is empty.
  */
+import { releaseTerminal } from "../system/process/release-terminal.ts";
 import { Watchdog, type Order, type Report } from "../system/watchdog/index.ts";
 
 // Survive `pkill node` and `pkill -f ensemble`, so that the command is still stopped.
@@ -14,7 +15,9 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGU
 function report(message: Report): void {
   // The callback also swallows the send error if the lock holder has exited.
   process.send?.(message, () => {
-    if (message.type === "ended") process.exit(0);
+    if (message.type !== "ended") return;
+    releaseTerminal();
+    process.exit(0);
   });
 }
 

@@ -33,7 +33,8 @@ const OUTPUT = `## Output
 - Colour appears on terminals, unless \`NO_COLOR\` is set. \`--color\` overrides both.
 - Long operations show progress: on a terminal after a second, otherwise as a line every five
   seconds. Commands that read an archive with \`--json\` write one JSON object a second instead.
-- A closed pipe, as with \`| head\`, is not an error. A slow reader gets the whole output.
+- A closed pipe, as with \`| head\`, is not an error. A slow reader gets the whole output,
+  and costs no session. Commands do not make a shared pipe non-blocking.
 - No option takes a secret, because other users of a machine can read arguments. Secrets come from
   files or from the environment: see the [access options](#access-options).
 - Commands find their servers in \`-s\`, else in \`ENSEMBLE_SERVER\`, else at 127.0.0.1:2181.`;
