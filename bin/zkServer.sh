@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Takes the place of ZooKeeper's zkServer.sh. Link or copy it into ZooKeeper's bin directory.
-here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# The image also links it as zkCli.sh, which reads the same scripts.
+ZOOBINDIR=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 home=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 
 if [[ -x $home/ensemble ]]; then
@@ -16,12 +17,37 @@ if [[ ${1-} == --config && $# -ge 2 ]]; then
   shift 2
 fi
 if [[ -z ${ZOOCFGDIR-} ]]; then
-  ZOOCFGDIR=$here/../conf
-  [[ -e $ZOOCFGDIR ]] || ZOOCFGDIR=$here/../etc/zookeeper
+  ZOOCFGDIR=$ZOOBINDIR/../conf
+  [[ -e $ZOOCFGDIR ]] || ZOOCFGDIR=$ZOOBINDIR/../etc/zookeeper
 fi
-# These may name the pid file, the configuration and the directory of the log.
+
+# The server runs the scripts again at its start and at each reload, so that both find the same
+# flags. It gets shell code that restores the state from before the scripts.
+printf -v setup 'cd %q; ZOOBINDIR=%q; ZOOCFGDIR=%q; set -- %q %q' \
+  "$PWD" "$ZOOBINDIR" "$ZOOCFGDIR" "${1/#restart/start}" "${2-}"
+given_names=$(compgen -e)
+for name in $given_names; do printf -v "given_value_$name" %s "${!name}"; done
+
 for script in zookeeper-env.sh java.env; do
   [[ ! -f $ZOOCFGDIR/$script ]] || . "$ZOOCFGDIR/$script"
+done
+set +aeu
+unset IFS
+
+if [[ ${0##*/} == zkCli.sh ]]; then
+  export CLIENT_JVMFLAGS JVMFLAGS
+  exec "${ensemble[@]}" shell --zkcli "$@"
+fi
+
+undo=
+for name in $(compgen -e) $given_names; do
+  given=given_value_$name
+  if [[ -z ${!given+set} ]]; then
+    undo+="unset $name; "
+  elif [[ ${!name+set}${!name} != "set${!given}" || $name == ZOO_LOG_DIR ]]; then
+    # 'start' hides ZOO_LOG_DIR from its server.
+    printf -v undo '%sexport %s=%q; ' "$undo" "$name" "${!given}"
+  fi
 done
 
 file=${2:-${ZOOCFG:-zoo.cfg}}
@@ -30,7 +56,9 @@ file=${2:-${ZOOCFG:-zoo.cfg}}
 case ${1-} in
   start | start-foreground | stop | restart | status)
     # ZooKeeper's default, if this script lies in its directory.
-    [[ ! -w $here/../logs ]] || ZOO_LOG_DIR=${ZOO_LOG_DIR:-$here/../logs}
+    [[ ! -w $ZOOBINDIR/../logs ]] || ZOO_LOG_DIR=${ZOO_LOG_DIR:-$ZOOBINDIR/../logs}
+    export ENSEMBLE_LAUNCHER=$ZOOBINDIR/${0##*/} ENSEMBLE_LAUNCHER_SHELL=$BASH
+    export ENSEMBLE_LAUNCHER_SETUP=$undo$setup
     exec "${ensemble[@]}" zk-server ${ZOOPIDFILE:+--pid-file "$ZOOPIDFILE"} \
       ${ZOO_LOG_DIR:+--log-dir "$ZOO_LOG_DIR"} -- "$1" "$file"
     ;;

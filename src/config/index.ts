@@ -16,7 +16,9 @@ export { FOUR_LETTER_WORDS, parseFourLetterWords } from "./four-letter-words.ts"
 export { CONFIG_KEYS } from "./keys/config-keys.ts";
 export { compareProperties } from "./launch/compare-properties.ts";
 export { propertiesOfProcess } from "./launch/process-properties.ts";
-export { findStrayProperties, readLaunch, type Variables } from "./launch/read-launch.ts";
+export { ENV_SCRIPTS, type LauncherResult } from "./launch/launch-scripts.ts";
+export type { Variables } from "./launch/launch-variables.ts";
+export { findStrayProperties, readLaunch } from "./launch/read-launch.ts";
 export type { ConnectionThrottleSettings, LiveSettings, SessionWeights } from "./live-settings.ts";
 export { loadAsItsServer, loadFile, type Launch } from "./load-file.ts";
 export { loadServerConfig } from "./load-server-config.ts";

@@ -4,7 +4,8 @@ import { EnsembleError } from "../base/index.ts";
 import { loadConfigWithHint } from "./checks/did-you-mean.ts";
 import { ConfigError } from "./config-error.ts";
 import type { ConfigSource } from "./config-source.ts";
-import { readLaunch, type Variables } from "./launch/read-launch.ts";
+import type { Variables } from "./launch/launch-variables.ts";
+import { readLaunch, type LaunchOptions } from "./launch/read-launch.ts";
 import { loadServerConfig } from "./load-server-config.ts";
 import { readTextFile } from "./read-text-file.ts";
 import { parseServerConfig } from "./parse-server-config.ts";
@@ -12,14 +13,12 @@ import type { ServerConfig } from "./parse-server-config.ts";
 import { parseProperties } from "./syntax/properties.ts";
 
 /** How the server of a configuration file is started. */
-export interface Launch {
+export interface Launch extends Omit<LaunchOptions, "readFile"> {
   readonly env: Variables;
   /** The text after each `-D` on the command line. */
   readonly D?: readonly string[] | undefined;
   /** Whether `ensemble up` or the operator runs it. @default detected from the file */
   readonly isManaged?: boolean;
-  /** Shared by the loads of one server: see `readLaunch`. */
-  readonly filesRead?: Set<string>;
 }
 
 export interface LoadedFile {

@@ -27,7 +27,7 @@ import {
   traceWarnings,
 } from "./account.ts";
 import { checkVolumes, rejectEphemeral } from "./check-volumes.ts";
-import { choiceOf, chooseImage, type ImageChoice } from "./choose-image.ts";
+import { choiceOf, chooseImage, type ChosenImage, type ImageChoice } from "./choose-image.ts";
 import { Draft, wrongVariable } from "./draft.ts";
 import { checkMissingData } from "./missing-data.ts";
 import { findRecovered } from "./recovered.ts";
@@ -49,7 +49,8 @@ export interface Prepared extends Pick<Draft, "logLevel" | "rootUsers"> {
   readonly file: string;
   /** The name of the emulated image. */
   readonly like: string;
-  readonly source: ConfigSource;
+  /** Reads the Java flags, at the start and at each reload. @throws ConfigError */
+  readonly readSource: () => ConfigSource;
   /** All warnings of the configuration, and one for each variable without effect. */
   readonly warnings: readonly ConfigWarning[];
   /** The files that the variables make. */
@@ -76,26 +77,26 @@ export async function prepareContainer(
 ): Promise<Prepared> {
   const chosen = chooseImage(env, choice);
   const { image, file } = chosen;
-  const draft = new Draft(chosen.variables);
-  image.describe(draft, chosen, choice.root);
-  markCommonIgnored(draft);
-  if (choice.like === undefined) rejectOtherImages(draft, chosen, choice.root);
-  allowOneVoter(draft);
+  const draft = draftOf(chosen, choice);
   const found = readTextFile(file, "properties");
   const ownText = found === null || isUnchanged(found) ? null : found;
   const warnings = accountForVariables(draft, chosen, ownText);
   const text = ownText ?? formatLines(draft);
   const lines = new Map(parseProperties(text, file).map(({ key, value }) => [key, value]));
-  const { source, fallbacks } = withFallbacks(readLaunch(file, env), draft, lines, image.title);
+  const isStart = choice.changesData === undefined;
+  const readFlags = (): ReturnType<typeof withFallbacks> =>
+    withFallbacks(readLaunch(file, env, [], { isServer: isStart }), draft, lines, image.title);
+  const { source, fallbacks } = readFlags();
 
   const dataDir = lines.get("dataDir") ?? chosen.dataDir;
   const idFile = join(dataDir, "myid");
   const { logLevel, rootUsers } = draft;
-  const prepared = { file, like: image.title, source, warnings, logLevel, rootUsers, written: [] };
+  const like = image.title;
+  const readSource = (): ConfigSource => readFlags().source;
+  const prepared = { file, like, readSource, warnings, logLevel, rootUsers, written: [] };
   const before = parseProperties(found ?? "", file).findLast(({ key }) => key === "dataDir");
   const busy = [...new Set([dataDir, before?.value ?? dataDir])].find(isInUse);
   // A command reports a running server in its own words.
-  const isStart = choice.changesData === undefined;
   if (busy !== undefined && isStart) {
     const problem = `another server is running on '${busy}'`;
     if (choice.prepare !== true) throw new EnsembleError("refused", `Cannot start: ${problem}`);
@@ -145,6 +146,16 @@ export async function prepareContainer(
     write(path, content, path === jaas || (path === file && hasSecret));
   }
   return { ...prepared, written: [...newFiles.keys()] };
+}
+
+/** Returns the configuration that the image's variables describe. */
+function draftOf(chosen: ChosenImage, choice: ImageChoice): Draft {
+  const draft = new Draft(chosen.variables);
+  chosen.image.describe(draft, chosen, choice.root);
+  markCommonIgnored(draft);
+  if (choice.like === undefined) rejectOtherImages(draft, chosen, choice.root);
+  allowOneVoter(draft);
+  return draft;
 }
 
 /** A custom configuration that does not name the generated file may come with its own. */

@@ -26,7 +26,7 @@ function container(files: Texts = {}) {
   const read = (path: string): string => readFileSync(join(root, path), "utf8");
   const prepare = async (env: Texts, like?: ImageName) => {
     const prepared = await prepareContainer(env, { root, like });
-    const config = loadServerConfig(prepared.file, prepared.source);
+    const config = loadServerConfig(prepared.file, prepared.readSource());
     const said = prepared.warnings.map(({ message }) => message.replaceAll(root, "")).join("\n");
     return { ...prepared, config, said };
   };

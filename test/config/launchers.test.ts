@@ -8,8 +8,8 @@ const FILE = "/etc/zookeeper/conf/zoo.cfg";
 const SCRIPT = "/etc/zookeeper/conf/java.env";
 const START = "dataDir=/data\nclientPort=2181\nautopurge.purgeInterval=1\n";
 
-function load(env: Variables, files: Record<string, string> = {}, lines = "") {
-  const source = readLaunch(FILE, env, [], { readFile: (path) => files[path] ?? null });
+function load(env: Variables, files: Record<string, string> = {}, lines = "", isServer = false) {
+  const source = readLaunch(FILE, env, [], { readFile: (path) => files[path] ?? null, isServer });
   const config = parseServerConfig(START + lines, FILE, () => null, source);
   return { ...config, config, told: config.warnings.map(({ message }) => message) };
 }
@@ -142,15 +142,92 @@ describe("A script", () => {
     };
     const { warnings } = readLaunch(FILE, {}, [], { readFile });
     expect(warnings).toMatchObject([{ message: expect.stringContaining(SCRIPT) as unknown }]);
+    expect(() => readLaunch(FILE, {}, [], { readFile, isServer: true })).toThrow(SCRIPT);
     const filesRead = new Set<string>();
     readLaunch(FILE, {}, [], { readFile: () => "", filesRead });
     expect(() => readLaunch(FILE, {}, [], { readFile, filesRead })).toThrow(SCRIPT);
+  });
+
+  test("that may change its own protecting setting is refused", () => {
+    const withKey = (key: string, last: number) =>
+      load({}, { [SCRIPT]: `JVMFLAGS=-D${key}=5\n[ -f /a ] && JVMFLAGS=-D${key}=${last}` });
+    expect(() => withKey("zookeeper.superUser", 7)).toThrow(/superUser: expected a plain/u);
+    expect(withKey("zookeeper.superUser", 5).settings.get("superUser")).toBe("5");
+    expect(withKey("zookeeper.snapCount", 7).snapCount).toBe(5);
+  });
+
+  test("in ZOOCFGDIR applies too, and wins over one beside the file", () => {
+    const files = {
+      [SCRIPT]: 'JVMFLAGS="-Dzookeeper.snapCount=5 -Dzookeeper.superUser=me"',
+      "/opt/conf/java.env": "JVMFLAGS=-Dzookeeper.snapCount=7",
+    };
+    const { snapCount, settings } = load({ ZOOCFGDIR: "/opt/conf" }, files);
+    expect([snapCount, settings.get("superUser")]).toEqual([7, "me"]);
   });
 
   test("cannot make a value grow without end", () => {
     const script = `JVMFLAGS=x\n${'JVMFLAGS="$JVMFLAGS$JVMFLAGS"\n'.repeat(60)}`;
     expect(load({}, { [SCRIPT]: script }).told.join()).toContain("a part has no effect");
   });
+});
+
+describe("Flags that may hide a security setting", () => {
+  const LOGIN = "zookeeper.sessionRequireClientSASLAuth=true";
+  const others = { "/outer.sh": ". /inner.sh", "/inner.sh": "MORE=$(cat /a)", "/plain.sh": "A=1" };
+  const inScript = (script: string, isServer = true) =>
+    load({}, { ...others, [SCRIPT]: script }, "", isServer);
+
+  test.each([
+    `JVMFLAGS="$(cat /a)"`,
+    `JVMFLAGS=$(cat $(dirname /a)/b)`,
+    'SERVER_JVMFLAGS="-Xmx1g `cat /a`"',
+    `MORE=$(cat /a); JVMFLAGS="-Xmx1g $MORE"`,
+    `if a; then JVMFLAGS="-Xmx1g $(cat /a)"; fi`,
+    `JVMFLAGS="-Dzookeeper.$(cat /a)"`,
+    `if a; then KEY=superUser; fi; JVMFLAGS="-Dzookeeper.$KEY=me"`,
+    `[ -f /a ] && JVMFLAGS=@/a`,
+    `read -r JVMFLAGS </a`,
+    `eval "$(cat /a)"`,
+    `export $(cat /a)`,
+    `. "$(dirname "$0")/more.sh"`,
+    `. /outer.sh; JVMFLAGS=$MORE`,
+    `. ${SCRIPT}`,
+  ])("stop a server, and warn other commands: %j", (script) => {
+    expect(() => inScript(script)).toThrow(/java\.env: .*may (?:hold|set) security flags/u);
+    expect(inScript(script, false).told.join()).toContain("security flags");
+  });
+
+  test.each([
+    `JVMFLAGS="-Xmx$(cat /a)m -Dzookeeper.log.dir=$ZOOBINDIR/$(hostname)"`,
+    `if a; then HEAP=$(cat /a); fi; JVMFLAGS=-Xmx\${HEAP}m`,
+    `if a; then JVMFLAGS="$JVMFLAGS -Xmx$(cat /a)m"; fi`,
+    `JVMFLAGS="$NOT_SET -Xmx1g"`,
+    `export JAVA_HOME=$(dirname /a); CLIENT_JVMFLAGS=$(cat /a)`,
+    `. /plain.sh; [ -f /absent ] && . /absent`,
+  ])("are not in %j", (script) => {
+    expect(inScript(script).told.join()).not.toContain("security flags");
+  });
+
+  test.each([
+    [`"-D${LOGIN}"`, "word 1 is none"],
+    [`'-Xmx1g -D${LOGIN}'`, "word 1 is none"],
+    [`-Xmx1g -D ${LOGIN}`, "word 3 is none"],
+    [`\u2013D${LOGIN}`, "word 1 is none"],
+    [`-d${LOGIN}`, "word 1 is none"],
+    ["-Dzookeeper.ssl.keyStore.password=open sesame", "word 2 is none"],
+    ["@/absent", "'/absent' to exist"],
+  ])("stop a server if Java would not start with them: %j", (JVMFLAGS, text) => {
+    const start = () => load({ JVMFLAGS }, {}, "", true);
+    expect(start).toThrow(new RegExp(`^JVMFLAGS: expected (?!.*sesame).*${text}$`, "u"));
+  });
+
+  test.each([`"-Xmx1g"`, "-d64 --add-opens a/b=c -cp /a -Dzookeeper.superUser=me"])(
+    "are not in the variable %j",
+    (JVMFLAGS) => {
+      const { told } = load({ JVMFLAGS }, {}, "", true);
+      expect(told).toEqual([expect.stringContaining("not a Java program")]);
+    },
+  );
 });
 
 test("the JAAS file in the home folder is named", () => {

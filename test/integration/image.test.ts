@@ -118,6 +118,30 @@ test("Confluent's script starts it, with the log line for Testcontainers, and it
   expect(await askFourLetterWord("127.0.0.1", port, "ruok")).toBe("imok");
 });
 
+test("a reload reads java.env again, and flags that need a shell stop a reload and a start", async () => {
+  const [port = 0] = await findFreePorts(1);
+  const root = await ImageRoot.layOut(temporaryFolder(), {
+    ZOO_ADMINSERVER_ENABLED: "false",
+    ZOO_SERVERS: "",
+    ZOO_CFG_EXTRA: `clientPort=${port} clientPortAddress=127.0.0.1`,
+  });
+  const server = await root.start(port);
+  onTestFinished(() => server.kill());
+  await waitUntilServing([server]);
+  const reloadWith = (flags: string) => {
+    writeFileSync(root.pathOf("/conf/java.env"), `SERVER_JVMFLAGS="${flags}"`);
+    return root.exec("/usr/local/bin/ensemble", "reload");
+  };
+  const { stdout } = await reloadWith("-Dzookeeper.superUser=me");
+  expect(stdout).toContain("superUser");
+  const refusal = { stderr: expect.stringContaining("may hold security flags") as unknown };
+  expect(await reloadWith("$(cat /flags)")).toMatchObject({ exitCode: 1 });
+  await server.stop();
+  expect(readFileSync(server.logPath, "utf8")).toContain("may hold security flags");
+  const started = await root.exec("/usr/local/bin/zkServer.sh", "start-foreground");
+  expect(started).toMatchObject({ ...refusal, exitCode: 2 });
+});
+
 test("the health check reaches a server that has only a port for TLS", async () => {
   const [port = 0] = await findFreePorts(1);
   const authority = new TestAuthority();

@@ -5,6 +5,7 @@ import { statSync } from "node:fs";
 import { hostname } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { connectOnce } from "../../src/admin/index.ts";
 import { askFourLetterWord, askServerMode } from "../support/clients/four-letter-word.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
@@ -12,7 +13,7 @@ import { writeEnsembleScript } from "../support/ensemble-script.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { startServerProcess, waitUntilServing } from "../support/processes/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
-import { installZkServer } from "../support/zk-server-script.ts";
+import { installZkServer, writeFiles } from "../support/zk-server-script.ts";
 
 async function layOut(count = 1) {
   const group = await TestEnsemble.layOut(count);
@@ -54,6 +55,38 @@ test("zkServer.sh starts, asks, reloads, restarts and stops a server", async () 
   expect(await run("stop")).toBe("0: Stopping zookeeper ... STOPPED");
   expect(existsSync(pidFile)).toBe(false);
   expect(await run("status")).toMatch(/^1: .*\nError contacting service\. It is probably not/u);
+});
+
+test("zkServer.sh keeps the flags of a java.env in another directory through a reload", async () => {
+  const { run, member, file, pidFile, port } = await layOut();
+  const conf = temporaryFolder();
+  const words = "-Dzookeeper.4lw.commands.whitelist=srvr";
+  writeFiles(conf, {
+    "java.env": 'SERVER_JVMFLAGS="$(cat @HOME/flags)"',
+    flags: `-Dzookeeper.enforce.auth.enabled=true -Dzookeeper.enforce.auth.schemes=digest ${words}`,
+  });
+  const local = "clientPortAddress=127.0.0.1\nadmin.enableServer=false\n";
+  writeFileSync(member.zooCfgPath, `dataDir=${member.dataFolder}\nclientPort=${port}\n${local}`);
+  const writeAnonymously = async (): Promise<void> => {
+    await using client = await connectOnce(`127.0.0.1:${port}`, {});
+    await client.create("/a", "");
+  };
+  const refusal = { code: "sessionClosedRequireSaslAuth" };
+  expect(await run("--config", conf, "start", member.zooCfgPath)).toMatch(/STARTED$/u);
+  await expect(writeAnonymously()).rejects.toMatchObject(refusal);
+
+  const flags = readFileSync(join(conf, "flags"), "utf8");
+  writeFiles(conf, { flags: flags.replace(words, `${words},ruok`) });
+  const reloaded = await runCommand(join(dirname(file), "ensemble"), ["reload", member.zooCfgPath]);
+  expect(reloaded.stdout).toBe("Reloaded\n");
+  expect(await askFourLetterWord("127.0.0.1", port, "ruok")).toBe("imok");
+  await expect(writeAnonymously()).rejects.toMatchObject(refusal);
+
+  const pid = readFileSync(pidFile, "utf8");
+  writeFiles(conf, { flags: `"${flags.trim()}"` });
+  expect(await run("--config", conf, "restart", member.zooCfgPath)).toBe("1: ");
+  expect(readFileSync(pidFile, "utf8")).toBe(pid);
+  expect(await run("--config", conf, "stop", member.zooCfgPath)).toMatch(/STOPPED$/u);
 });
 
 test("zkServer.sh lets other users open its pid file, but not its log", async () => {

@@ -34,7 +34,7 @@ export async function runContainer(
   deps: ContainerDeps,
 ): Promise<void> {
   const stopWanted = whenStopRequested(flags, deps);
-  const { file, like, source, warnings, rootUsers, ...prepared } = await prepareContainer(
+  const { file, like, readSource, warnings, rootUsers, ...prepared } = await prepareContainer(
     deps.env,
     flags,
   );
@@ -48,7 +48,7 @@ export async function runContainer(
     warningLogger.warn("Configuration", { warning, code });
   }
   if (flags.prepare === true) return;
-  const readConfig = (): ServerConfig => loadServerConfig(file, source);
+  const readConfig = (): ServerConfig => loadServerConfig(file, readSource());
   const config = readConfig();
   const own = ownPortOf(config);
   if (deps.env["ENSEMBLE_IN_IMAGE"] === "true") notePort(flags.root, file, own);

@@ -5,7 +5,7 @@
 import { rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { EnsembleError, type Clock } from "../../base/index.ts";
-import { loadAsItsServer, type ServerConfig } from "../../config/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
 import { findProcess } from "../../diagnose/index.ts";
 import { serverOnFolder } from "../../storage/index.ts";
 import {
@@ -65,7 +65,9 @@ export async function runAction(
     if (action === "start") deps.stdout.write("Starting zookeeper ... FAILED TO START\n");
     return action === "stop" ? readMinimalConfig(file) : null;
   };
-  const load = (): ServerConfig => loadAsItsServer(file, { ...deps, isManaged: false });
+  // A restart must not stop a server that cannot start again.
+  const isServer = action === "start" || action === "restart";
+  const load = launchedLoader(file, { env: deps.env, isServer });
   const config = loadOr(load, ifInvalid, deps.stderr);
   const { pidFile = join(config.dataDir, "zookeeper_server.pid"), logDir = config.dataDir } = flags;
   const context = { ...deps, config, pidFile, logDir };

@@ -2,8 +2,8 @@
 import { ConfigError } from "../config-error.ts";
 import type { ConfigSource, UnappliedProperty } from "../config-source.ts";
 import { generalWarning, type ConfigWarning } from "../config-warning.ts";
-import { isSecurityKey } from "../keys/config-keys.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
+import { mayProtect } from "../syntax/find-setting.ts";
 import { isPlainOrigin } from "../syntax/jvm-flags.ts";
 import { meaningOf } from "./property-meaning.ts";
 
@@ -26,7 +26,7 @@ export function accountForFlags(source: ConfigSource, values: ConfigValues): Con
   for (const property of found) {
     const meaning = meaningOf(property);
     if (meaning === null) continue;
-    const { key, name, text } = meaning;
+    const { name, text } = meaning;
     const { origin = "", why, isMeant = false } = property;
     const winner = sources.get(name);
     if (winner === origin && texts.get(name) === text) {
@@ -36,7 +36,7 @@ export function accountForFlags(source: ConfigSource, values: ConfigValues): Con
       if (texts.get(name) === text) continue;
       warnings.push(values.warning("launcher", property, `has no effect: ${winner} sets it`));
     } else if (why !== undefined) {
-      if (isMeant && isSecurityKey(key)) {
+      if (isMeant && mayProtect(property.key)) {
         const expected = `a plain assignment, because ${why}; or ${FIX}`;
         throw new ConfigError({ ...values.placeOf(property), expected });
       }

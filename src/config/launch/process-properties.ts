@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { readTextFile } from "../read-text-file.ts";
 import { sortWords, type Word } from "../syntax/jvm-flags.ts";
 import { JAVA_FIRST, JAVA_LAST, withFlagFiles, wordsOfVariable } from "./launch-variables.ts";
-import type { Variables } from "./read-launch.ts";
+import type { Variables } from "./launch-variables.ts";
 
 export interface JavaProcess {
   /** The arguments before the main class. */

@@ -3,38 +3,101 @@
  * of the launchers, and from the scripts that launchers read. What looks like a setting but cannot
  * be applied is passed on as `unapplied`, so that it is named.
  */
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { ConfigError } from "../config-error.ts";
 import type { ConfigSource, UnappliedProperty } from "../config-source.ts";
 import { generalWarning, type ConfigWarning } from "../config-warning.ts";
-import { readTextFile } from "../read-text-file.ts";
-import type { ReadTextFile } from "../read-text-file.ts";
+import { readTextFile, type ReadTextFile } from "../read-text-file.ts";
+import { mayProtect } from "../syntax/find-setting.ts";
 import { commandLineWords, isPlainOrigin, sortWords, type Word } from "../syntax/jvm-flags.ts";
 import type { Property } from "../syntax/properties.ts";
-import { JAVA_FIRST, JAVA_LAST, LAUNCHER_VARIABLES } from "./launch-variables.ts";
-import { withFlagFiles, wordsOfVariable } from "./launch-variables.ts";
-import { ShellVariables, UNKNOWN } from "./shell-variables.ts";
+import { readScripts, type LauncherResult, type ScriptEffects } from "./launch-scripts.ts";
+import { JAVA_FIRST, JAVA_LAST, LAUNCHER_VARIABLES, SERVER_VARIABLES } from "./launch-variables.ts";
+import { withFlagFiles, wordsOfVariable, type Variables } from "./launch-variables.ts";
+import { UNKNOWN } from "./shell-variables.ts";
+import { findUnclearCommands, findUnclearFlags } from "./unclear-flags.ts";
 import { UNIT_VARIABLES_FILE, readUnitVariables } from "./unit-variables.ts";
 
-export type Variables = Readonly<Record<string, string | undefined>>;
+export interface LaunchOptions {
+  readonly readFile?: ReadTextFile;
+  /** Shared by the loads of one server, which must not lose a file that it has read before. */
+  readonly filesRead?: Set<string>;
+  /** Whether a server will use the flags, and so must know them all. @default false */
+  readonly isServer?: boolean;
+  /** Set if `zkServer.sh` has started this process. */
+  readonly launcher?: LauncherResult | undefined;
+}
 
-const READ: readonly string[] = [...JAVA_FIRST, ...LAUNCHER_VARIABLES, JAVA_LAST];
-const OWN_FOLDER = /^\$\{?ZOOCFGDIR\}?\//u;
 const NEEDS_SHELL = "its value needs shell evaluation, which Ensemble does not perform";
 
 /**
  * @param file - the server's configuration file.
  * @param commandLine - the text after each `-D` of the server's own command.
- * @throws ConfigError if a file that an earlier call added to `filesRead` has become unreadable.
+ * @throws ConfigError if a server might lose a security setting.
  */
 export function readLaunch(
   file: string,
-  env: Variables,
+  variables: Variables,
   commandLine: readonly string[] = [],
-  { readFile = readTextFile, filesRead = new Set<string>() } = {},
+  options: LaunchOptions = {},
 ): ConfigSource {
+  const { isServer = false, launcher } = options;
   const warnings: ConfigWarning[] = [];
-  const readIfAble: ReadTextFile = (path) => {
+  const readOptional = tolerantReader(variables, options, warnings);
+  const readNeeded = isServer ? strictReader(options) : readOptional;
+  const env = launcher === undefined ? variables : untouchedBy(launcher);
+  const unit = readUnitVariables(resolve(file), readOptional);
+  const inherited = { ...unit, ...env };
+  const scripts = readScripts(resolve(file), inherited, readNeeded, launcher);
+  const inEnv = (name: string): Word[] => [
+    ...wordsOfVariable(name, unit[name], `${UNIT_VARIABLES_FILE}: ${name}`),
+    ...wordsOfVariable(name, env[name]),
+  ];
+  // The service's environment overrides the scripts, which may be stale.
+  const early = withFlagFiles(
+    [...JAVA_FIRST.flatMap(inEnv), ...scripts.flatMap(wordsOf)],
+    readNeeded,
+  );
+  const late = withFlagFiles([...LAUNCHER_VARIABLES, JAVA_LAST].flatMap(inEnv), readNeeded);
+  const words = [...early, ...late];
+  const unclear = [...scripts.flatMap(findUnclearCommands), ...findUnclearFlags(words, mayProtect)];
+  if (isServer && unclear[0] !== undefined) throw unclear[0];
+  warnings.push(...unclear.map(({ message }) => generalWarning("no_effect", message)));
+  warnings.push(...warnOfShell(scripts, words));
+
+  const doubtful = findDoubtfulProperties(scripts, words);
+  const isCertain = ({ word }: Word): boolean => !word.includes(UNKNOWN);
+  const direct = [...late.filter(isCertain), ...commandLineWords(commandLine)];
+  const settled = early.filter((one) => isCertain(one) && !isContested(one, doubtful));
+  const { properties, unusedFlags } = sortWords([...settled, ...direct]);
+  const last = new Map(properties.map((property) => [property.key, property]));
+  const counts = (one: Property): boolean => last.get(one.key) === one || isPlainOrigin(one.origin);
+  const unapplied = [
+    ...doubtful,
+    ...properties.filter((one) => !counts(one)),
+    ...findStrayProperties(inherited, SERVER_VARIABLES),
+    ...scripts.flatMap(({ assigned }) => {
+      return [...assigned].flatMap(([name, { value, file: script }]) => {
+        return findStrayProperties({ [name]: value }, SERVER_VARIABLES, `${script}: `);
+      });
+    }),
+    ...(launcher === undefined ? [] : findReplacedProperties(launcher, last)),
+    ...findHomeLogins(env, readOptional),
+  ];
+  return { properties: properties.filter(counts), unusedFlags, unapplied, warnings };
+}
+
+function strictReader({ readFile = readTextFile }: LaunchOptions): ReadTextFile {
+  return (path) => readFile(path, "properties");
+}
+
+/** Returns a reader that only warns of a file that it has never been able to read. */
+function tolerantReader(
+  env: Variables,
+  { readFile = readTextFile, filesRead = new Set() }: LaunchOptions,
+  warnings: ConfigWarning[],
+): ReadTextFile {
+  return (path) => {
     try {
       const text = readFile(path, "properties");
       if (text !== null) filesRead.add(path);
@@ -48,43 +111,67 @@ export function readLaunch(
       return null;
     }
   };
-  const unit = readUnitVariables(resolve(file), readIfAble);
-  const inherited = { ...unit, ...env };
-  const { assigned, commands } = followScripts(resolve(file), inherited, readIfAble, warnings);
-  const inEnv = (name: string): Word[] => [
-    ...wordsOfVariable(name, unit[name], `${UNIT_VARIABLES_FILE}: ${name}`),
-    ...wordsOfVariable(name, env[name]),
-  ];
-  const inScripts = (name: string): Word[] => {
-    const { value, file: script = "" } = assigned.get(name) ?? {};
-    return wordsOfVariable(name, value, `${script}: ${name}`);
-  };
-  // The service's environment overrides the scripts, which may be stale.
-  const all = [...JAVA_FIRST.flatMap(inEnv), ...READ.flatMap(inScripts)];
-  all.push(...[...LAUNCHER_VARIABLES, JAVA_LAST].flatMap(inEnv));
-  const words = withFlagFiles(all, readIfAble);
+}
+
+/** Returns the variables of the launcher's caller that no script has changed. */
+function untouchedBy({ given, assigned }: LauncherResult): Variables {
+  return Object.fromEntries(Object.entries(given).filter(([name]) => !assigned.has(name)));
+}
+
+/** Returns the caller's properties that a script has dropped, as it would for ZooKeeper. */
+function findReplacedProperties(
+  { given, assigned }: LauncherResult,
+  inForce: ReadonlyMap<string, Property>,
+): UnappliedProperty[] {
+  return [...assigned].flatMap(([name, { file }]) => {
+    if (!SERVER_VARIABLES.includes(name)) return [];
+    const found = findProperties(given[name] ?? "", name, `${file} replaces that variable`, false);
+    return found.filter(({ key }) => !inForce.has(key));
+  });
+}
+
+function wordsOf({ assigned }: ScriptEffects): Word[] {
+  return SERVER_VARIABLES.flatMap((name) => {
+    const { value, file = "" } = assigned.get(name) ?? {};
+    return wordsOfVariable(name, value, `${file}: ${name}`);
+  });
+}
+
+function warnOfShell(scripts: readonly ScriptEffects[], words: readonly Word[]): ConfigWarning[] {
   const unresolved = words.filter(({ word }) => word.includes(UNKNOWN));
-  for (const origin of new Set(unresolved.map((one) => one.origin))) {
-    warnings.push(generalWarning("launcher", `${origin}: a part has no effect: ${NEEDS_SHELL}`));
-  }
-  const certain = words.filter(({ word }) => !word.includes(UNKNOWN));
-  const { properties, unusedFlags } = sortWords([...certain, ...commandLineWords(commandLine)]);
-  const last = new Map(properties.map((property) => [property.key, property]));
-  const counts = (one: Property): boolean => last.get(one.key) === one || isPlainOrigin(one.origin);
-  const ofScripts = [...assigned].filter(([name]) => !READ.includes(name));
-  const unapplied = [
-    ...unresolved.flatMap(({ word, origin }) => findProperties(word, origin, NEEDS_SHELL, true)),
-    ...commands.flatMap(({ text, file: script }) => {
-      return text.includes("CLIENT_") ? [] : findProperties(text, script, NEEDS_SHELL, true);
+  const origins = new Set(unresolved.map(({ origin }) => origin));
+  return [
+    ...scripts
+      .flatMap(({ includes }) => includes)
+      .map(({ path, file }) => `${file}: includes ${path}, whose flags have no effect`)
+      .map((message) => generalWarning("no_effect", message)),
+    ...Array.from(origins, (origin) => {
+      return generalWarning("launcher", `${origin}: a part has no effect: ${NEEDS_SHELL}`);
     }),
-    ...properties.filter((one) => !counts(one)),
-    ...findStrayProperties(inherited, READ),
-    ...ofScripts.flatMap(([name, { value, file: script }]) => {
-      return findStrayProperties({ [name]: value }, [], `${script}: `);
-    }),
-    ...findHomeLogins(env, readIfAble),
   ];
-  return { properties: properties.filter(counts), unusedFlags, unapplied, warnings };
+}
+
+/** Returns the properties that a script may set, depending on a condition or a command. */
+function findDoubtfulProperties(
+  scripts: readonly ScriptEffects[],
+  words: readonly Word[],
+): UnappliedProperty[] {
+  const unresolved = words.filter(({ word }) => word.includes(UNKNOWN));
+  const commands = scripts.flatMap((one) => one.commands);
+  return [
+    ...unresolved.flatMap(({ word, origin }) => findProperties(word, origin, NEEDS_SHELL, true)),
+    ...commands.flatMap(({ text, file }) => {
+      return text.includes("CLIENT_") ? [] : findProperties(text, file, NEEDS_SHELL, true);
+    }),
+  ];
+}
+
+/** Whether a script may give a security setting another value than this flag does. */
+function isContested({ word }: Word, doubtful: readonly Property[]): boolean {
+  return doubtful.some(
+    ({ key, value }) =>
+      word.startsWith(`-D${key}=`) && word !== `-D${key}=${value}` && mayProtect(key),
+  );
 }
 
 /** Returns the properties in all variables but those that are `read`. */
@@ -104,35 +191,6 @@ function findProperties(text: string, origin: string, why: string, isMeant: bool
     const [, key = "", value = ""] = match;
     return { key, value, line: 0, origin, why, isMeant };
   });
-}
-
-/** Follows the scripts of `zkEnv.sh` and of Debian's service. Returns what they set. */
-function followScripts(
-  file: string,
-  env: Variables,
-  readFile: ReadTextFile,
-  warnings: ConfigWarning[],
-): Pick<ShellVariables, "assigned" | "commands"> {
-  const folder = dirname(file);
-  const scripts = [
-    join(folder, "environment"),
-    ...(file.startsWith("/etc/zookeeper/") ? ["/etc/default/zookeeper"] : []),
-    ...[join(folder, "zookeeper-env.sh"), join(folder, "java.env")],
-  ];
-  const shell = new ShellVariables((name) => {
-    if (name === "ZOOCFGDIR") return folder;
-    return env[name] ?? (READ.includes(name) ? "" : undefined);
-  });
-  for (const script of scripts) {
-    for (const other of shell.follow(readFile(script) ?? "", script)) {
-      const message = `${script}: includes ${other}, whose flags have no effect`;
-      warnings.push(generalWarning("no_effect", message));
-      const path = resolve(folder, other.replaceAll(/["']/gu, "").replace(OWN_FOLDER, ""));
-      const lines = (readFile(path) ?? "").split("\n").filter((line) => !/^\s*#/u.test(line));
-      for (const text of lines) shell.commands.push({ text, file: path });
-    }
-  }
-  return shell;
 }
 
 /** Java takes the JAAS file in the home directory if no property names one. */

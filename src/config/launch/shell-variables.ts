@@ -3,11 +3,17 @@
  * quotes and references to variables. What only a shell could tell, such as the output of a command
  * or an assignment under a condition, stays in the value as text with the mark `UNKNOWN`.
  */
+import { dirname, resolve } from "node:path";
+import type { ReadTextFile } from "../read-text-file.ts";
 
 /** Marks a word whose value is not known. No real value has this character. */
 export const UNKNOWN = "\0";
 
+/** Marks a part whose text is not even in the script, such as the output of a command. */
+export const COMPUTED_PART = `${UNKNOWN}\uffff`;
+
 const VALUE_LENGTH_MAX = 65_536;
+const INCLUDES_MAX = 64;
 
 const QUOTED = String.raw`'[^']*'|"(?:\\.|[^"\\])*"`;
 const COMPUTED = String.raw`\x60[^\x60]*\x60|\$\([^()]*\)|\$\{[^{}]*\}`;
@@ -22,6 +28,7 @@ const ASSIGNMENT = /^([A-Za-z_]\w*)(\+?)=(.*)$/su;
 const OPENERS: readonly string[] = ["if", "case", "for", "while", "until", "{"];
 const CLOSERS: readonly string[] = ["fi", "esac", "done", "}"];
 const BEFORE_ASSIGNMENT = /^(?:then|else|do|\{|export|readonly|declare|typeset|-\w+)$/u;
+const READS_VARIABLES = /^(?:read|mapfile|readarray)$/u;
 const SETS_NOTHING = /^(?:echo|printf|if|elif|test|\[\[?)$/u;
 
 interface Statement {
@@ -34,25 +41,58 @@ export class ShellVariables {
   readonly assigned = new Map<string, { readonly value: string; readonly file: string }>();
   /** The other commands of the scripts. They may set variables too, as `eval` does. */
   readonly commands: { readonly text: string; readonly file: string }[] = [];
+  /** The files that scripts include. Their assignments count as conditional. */
+  readonly includes: { readonly path: string; readonly file: string }[] = [];
+  /** The commands that may set any variable, to a value that no script shows. */
+  readonly unclear: { readonly command: string; readonly file: string }[] = [];
   readonly #inherited: (name: string) => string | undefined;
+  readonly #readFile: ReadTextFile;
 
-  constructor(inherited: (name: string) => string | undefined) {
+  constructor(inherited: (name: string) => string | undefined, readFile: ReadTextFile) {
     this.#inherited = inherited;
+    this.#readFile = readFile;
   }
 
-  /** Follows a script. Returns the files that it includes, as they are written. */
-  follow(text: string, file: string): string[] {
-    const included: string[] = [];
-    for (const { words, isConditional } of splitStatements(text)) {
+  /** Follows a script, if it exists. */
+  follow(file: string, isIncluded = false): void {
+    for (const statement of splitStatements(this.#readFile(file) ?? "")) {
+      const { words } = statement;
+      const isConditional = isIncluded || statement.isConditional;
       const start = words.findIndex((word) => !BEFORE_ASSIGNMENT.test(word));
       const [first = "", ...rest] = start < 0 ? [] : words.slice(start);
-      if (first === "." || first === "source") included.push(rest[0] ?? "");
+      if (first === "." || first === "source") this.#include(rest[0] ?? "", file);
       if (first === "unset" && !isConditional) for (const name of rest) this.assigned.delete(name);
+      if (first === "eval" || words.includes("export")) this.#checkEvaluated(words, file);
       if (ASSIGNMENT.test(first) || words.includes("export")) {
         for (const word of words) this.#assign(word, file, isConditional);
-      } else if (!SETS_NOTHING.test(first)) this.commands.push({ text: words.join(" "), file });
+      } else if (!SETS_NOTHING.test(first)) {
+        this.commands.push({ text: words.join(" "), file });
+        if (READS_VARIABLES.test(first)) for (const name of rest) this.#assignComputed(name, file);
+      }
     }
-    return included;
+  }
+
+  #include(word: string, file: string): void {
+    const path = this.#expand(word, IN_WORD);
+    if (path === "" || path.includes(UNKNOWN) || this.includes.length >= INCLUDES_MAX) {
+      this.unclear.push({ command: `. ${word}`, file });
+      return;
+    }
+    this.includes.push({ path, file });
+    this.follow(resolve(dirname(file), path), true);
+  }
+
+  /** Notes the likes of `eval "$(command)"` and `export $(command)`. */
+  #checkEvaluated(words: readonly string[], file: string): void {
+    const command = words.includes("eval") ? "eval" : "export";
+    const evaluated = words.filter((word) => command === "eval" || !ASSIGNMENT.test(word));
+    const isComputed = (word: string): boolean =>
+      this.#expand(word, IN_WORD).includes(COMPUTED_PART);
+    if (evaluated.some(isComputed)) this.unclear.push({ command, file });
+  }
+
+  #assignComputed(name: string, file: string): void {
+    if (/^\w+$/u.test(name)) this.assigned.set(name, { value: COMPUTED_PART, file });
   }
 
   #assign(word: string, file: string, isConditional: boolean): void {
@@ -65,7 +105,8 @@ export class ShellVariables {
       const isList = /^\s*-/u.test(before);
       value = isList ? `${before} ${unknown(value)}` : unknown(`${before} ${value}`);
     }
-    this.assigned.set(name, { value: value.length > VALUE_LENGTH_MAX ? UNKNOWN : value, file });
+    if (value.length > VALUE_LENGTH_MAX) value = COMPUTED_PART;
+    this.assigned.set(name, { value, file });
   }
 
   #valueOf(name: string): string | undefined {
@@ -75,22 +116,22 @@ export class ShellVariables {
   #expand(text: string, parts: RegExp): string {
     let room = VALUE_LENGTH_MAX;
     return text.replaceAll(parts, (part) => {
-      const value = room < 0 ? UNKNOWN : this.#expandPart(part);
+      const value = room < 0 ? COMPUTED_PART : this.#expandPart(part);
       room -= value.length;
       return value;
     });
   }
 
   #expandPart(part: string): string {
-    if (part.length === 1) return UNKNOWN;
+    if (part.length === 1) return COMPUTED_PART;
     if (part.startsWith("'")) return part.slice(1, -1);
     if (part.startsWith('"')) return this.#expand(part.slice(1, -1), IN_QUOTES);
     if (part.startsWith("\\")) return part === "\\\n" ? "" : part.slice(1);
     const [, name, fallback] = /^\$\{?([A-Za-z_]\w*)(?::?-([^"'}]*))?\}?$/su.exec(part) ?? [];
     const value = name === undefined ? undefined : this.#valueOf(name);
     if (fallback !== undefined && (value ?? "") === "") return this.#expand(fallback, IN_QUOTES);
-    // A launcher may set further variables before it reads the script.
-    return value ?? unknown(part);
+    // A launcher may set further variables before it reads the script, but none with flags.
+    return value ?? (name === undefined ? COMPUTED_PART : "") + unknown(part);
   }
 }
 

@@ -1,0 +1,75 @@
+/**
+ * Finds Java flags that may hide a security setting. A server or a client that went on without
+ * them could be less protected than ZooKeeper's.
+ */
+import { ConfigError } from "../config-error.ts";
+import type { Word } from "../syntax/jvm-flags.ts";
+import type { ScriptEffects } from "./launch-scripts.ts";
+import { flagFileOf } from "./launch-variables.ts";
+import { COMPUTED_PART, UNKNOWN } from "./shell-variables.ts";
+
+/** The start of a flag whose name is certain, whatever follows: `-Xmx` or `-Dname=`. */
+const NAMED = /^-(?!XX:VMOptionsFile)(?:[^D\0]|D[^=\0]+=)/u;
+
+/** A part, among those that only a shell knows, that may stand for whole flags or for a name. */
+const ANY_FLAGS = new RegExp(
+  String.raw`(?:^|\0)(?:(?:-|-D[\w.-]*)?${COMPUTED_PART}|@|-XX:VMOptionsFile=)|^-D[\w.-]*\0`,
+  "u",
+);
+
+/** The options of Java whose value is the next word. */
+const TAKES_VALUE = /^(?:-cp|-classpath|-p|--[\w-]+)$/u;
+
+const PROPERTY_NAME = /(?:zookeeper|ensemble|javax?)\.[\w.-]{1,200}(?==)/gu;
+
+/** Returns an error for each command of a script that may set any flag. */
+export function findUnclearCommands({ unclear }: ScriptEffects): ConfigError[] {
+  return unclear.map(({ command, file }) => {
+    const expected = `plain assignments, because '${command}' may set security flags`;
+    return new ConfigError({ file, expected });
+  });
+}
+
+/**
+ * Returns an error for each variable or file whose flags are unclear. No error quotes a word,
+ * which may be a part of a password.
+ *
+ * @param words - with those of the flag files that exist.
+ * @param isSecurity - whether the property of this name is a security setting.
+ */
+export function findUnclearFlags(
+  words: readonly Word[],
+  isSecurity: (key: string) => boolean,
+): ConfigError[] {
+  return [...Map.groupBy(words, ({ origin }) => origin)].flatMap(([file, own]) => {
+    const texts = own.map(({ word }) => word);
+    const expected = findComputed(texts) ?? findAbsentFile(texts) ?? findGarbled(texts, isSecurity);
+    return expected === null ? [] : new ConfigError({ file, expected });
+  });
+}
+
+function findComputed(words: readonly string[]): string | null {
+  const isComputed = (word: string): boolean =>
+    word.includes(UNKNOWN) && !NAMED.test(word) && ANY_FLAGS.test(word);
+  return words.some(isComputed)
+    ? "a plain assignment, because a part that needs a shell may hold security flags"
+    : null;
+}
+
+function findAbsentFile(words: readonly string[]): string | null {
+  const file = words.map(flagFileOf).find((path) => path !== undefined);
+  return file === undefined ? null : `the file of flags '${file}' to exist`;
+}
+
+/** Java would not start with a word that is no flag, such as one in quotes. */
+function findGarbled(
+  words: readonly string[],
+  isSecurity: (key: string) => boolean,
+): string | null {
+  const isStray = (word: string, index: number): boolean =>
+    !/^(?:-[^d]|-d[^.]*$|\0)/u.test(word) && !TAKES_VALUE.test(words[index - 1] ?? "");
+  const at = words.findIndex(isStray);
+  const key = at < 0 ? undefined : words.join(" ").match(PROPERTY_NAME)?.find(isSecurity);
+  if (key === undefined) return null;
+  return `flags such as -D${key}=VALUE, without quotes or spaces in them; word ${at + 1} is none`;
+}

@@ -1,0 +1,93 @@
+/** What a server finds at its start and at a reload, when `zkServer.sh` has started it. */
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { launchedLoader } from "../../src/cli/server/load-launched.ts";
+import { runLauncherScripts } from "../../src/cli/server/run-launcher-scripts.ts";
+import { readLaunch } from "../../src/config/index.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { RECORDER, recordLaunch, writeFiles } from "../support/zk-server-script.ts";
+
+type Texts = Readonly<Record<string, string>>;
+
+const user = (name: string): string => `-Dzookeeper.superUser=${name}`;
+
+async function launch(files: Texts, variables: Texts = {}) {
+  const home = temporaryFolder();
+  writeFiles(home, {
+    "bin/zkServer.sh": readFileSync("bin/zkServer.sh", "utf8"),
+    "bin/ensemble": RECORDER,
+    "etc/zoo.cfg": "dataDir=@HOME/data\nclientPort=2181",
+    "conf/java.env": "",
+    ...files,
+  });
+  const file = join(home, "etc/zoo.cfg");
+  const { env } = await recordLaunch(home, ["restart", file], { env: variables });
+  const load = launchedLoader(file, { env });
+  return { home, env, load, superUser: () => load().settings.get("superUser") };
+}
+
+test.each([
+  `SERVER_JVMFLAGS=${user("$(cat @HOME/name)")}`,
+  `export NAME=\${NAME:-$(cat @HOME/name)}; export JVMFLAGS="$JVMFLAGS ${user("$NAME")}"`,
+  `[ -z "$DONE" ] || return; export DONE=1; JVMFLAGS=${user("$(cat name)")}; cd /`,
+  `[ "$1" != start ] || declare JVMFLAGS=${user('$(cat "$(dirname "$0")/../name")')}`,
+  `set -aeu; IFS=,; echo noise; JVMFLAGS=${user("$(cat $GIVEN)")}; unset GIVEN`,
+])("a reload finds what a restart would: %s", async (script) => {
+  const variables = { GIVEN: "name", "not.a.name": "'\n" };
+  const { home, superUser } = await launch({ "conf/java.env": script, name: "old" }, variables);
+  expect([superUser(), superUser()]).toEqual(["old", "old"]);
+  writeFiles(home, { name: "new" });
+  expect(superUser()).toBe("new");
+});
+
+test("a flag that a script exported ends with its line, and the caller's returns", async () => {
+  const files = { "conf/java.env": `export JVMFLAGS=${user("script")}` };
+  const { home, superUser } = await launch(files, { JVMFLAGS: user("caller") });
+  expect(superUser()).toBe("script");
+  writeFiles(home, { "conf/java.env": "" });
+  expect(superUser()).toBe("caller");
+});
+
+test("a caller's setting that a script drops is named", async () => {
+  const { load } = await launch({ "conf/java.env": "JVMFLAGS=-Xmx1g" }, { JVMFLAGS: user("me") });
+  const told = load().warnings.map(({ message }) => message);
+  expect(told.join()).toMatch(/superUser: has no effect: \S+java\.env replaces that variable/u);
+});
+
+test.each(["", "export "])("/etc/default/ensemble wins over '%sJVMFLAGS='", async (start) => {
+  const { env } = await launch({ "conf/java.env": `${start}JVMFLAGS=${user("script")}` });
+  const readFile = (path: string): string | null =>
+    path === "/etc/default/ensemble" ? `SERVER_JVMFLAGS=${user("unit")}` : null;
+  const launcher = runLauncherScripts(env, 60_000);
+  const { properties } = readLaunch("/etc/zookeeper/zoo.cfg", env, [], { readFile, launcher });
+  expect(properties).toMatchObject([{ key: "zookeeper.superUser", value: "unit" }]);
+});
+
+test("a script beside the file still applies, below the launcher's", async () => {
+  const { load } = await launch({
+    "etc/java.env": `JVMFLAGS="${user("me")} -Dzookeeper.snapCount=5"`,
+    "conf/java.env": "JVMFLAGS=-Dzookeeper.snapCount=7",
+  });
+  expect([load().settings.get("superUser"), load().snapCount]).toEqual(["me", 7]);
+});
+
+test("a security flag in zkEnv.sh, which only ZooKeeper runs, stops the server", async () => {
+  const { home, load } = await launch({ "bin/zkEnv.sh": `# ${user("me")}\nA=-Dlog.dir=/a` });
+  expect(load().settings.has("superUser")).toBe(false);
+  writeFiles(home, { "bin/zkEnv.sh": `export SERVER_JVMFLAGS="${user("me")}"` });
+  expect(load).toThrow(/zkEnv\.sh: .*superUser: expected/u);
+});
+
+test("a reload fails if a script exits, hangs or cannot be read", async () => {
+  const { home, load } = await launch({});
+  const script = join(home, "conf/java.env");
+  expect(load().clientPort).toBe(2181);
+  writeFileSync(script, "exit 0");
+  expect(load).toThrow("one of them exits");
+  writeFileSync(script, "while :; do sleep 0.1; done");
+  expect(load).toThrow("to finish within 2000 ms");
+  rmSync(script);
+  mkdirSync(script);
+  expect(load).toThrow(`${script}: expected a file that can be read`);
+});
