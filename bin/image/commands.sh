@@ -115,12 +115,13 @@ case ${0##*/} in
     ZOOCFGDIR=${ZOOCFGDIR:-$conf} exec "$root/opt/ensemble/libexec/zkServer.sh" "$@"
     ;;
   zkCli.sh)
-    logins=$root/opt/bitnami/zookeeper/conf/zoo_jaas.conf
+    conf=$root/opt/bitnami/zookeeper/conf
+    logins=$conf/zoo_jaas.conf
     if grep -qs '^Client {' "$logins"; then
       export CLIENT_JVMFLAGS="-Djava.security.auth.login.config=$logins ${CLIENT_JVMFLAGS-}"
-      set -- -client-configuration /dev/null "$@"
     fi
-    exec ensemble shell --zkcli "$@"
+    [ -f "$conf/zoo.cfg" ] || conf=${ZOO_CONF_DIR:-$root/conf}
+    ZOOCFGDIR=${ZOOCFGDIR:-$conf} exec "$root/opt/ensemble/libexec/zkCli.sh" "$@"
     ;;
 
   # zookeeper
@@ -151,7 +152,15 @@ case ${0##*/} in
     echo "cub: expected 'zk-ready HOST:PORT SECONDS', the only check that this image has" >&2
     exit 2
     ;;
-  zookeeper-shell) exec ensemble shell -server "$@" ;;
+  zookeeper-shell)
+    if [ $# = 0 ]; then
+      echo "USAGE: $0 zookeeper_host:port[/path] [-zk-tls-config-file file] [args...]"
+      exit 1
+    fi
+    # The shell reads the variables of zkCli.sh too, but here Kafka's must win.
+    [ -z "${CLIENT_JVMFLAGS-}${JVMFLAGS-}" ] || export JVMFLAGS="${JVMFLAGS-} ${KAFKA_OPTS-}"
+    exec ensemble shell -server "$@"
+    ;;
 
   *)
     echo "$0: this file must run under one of the names that install.sh gives it" >&2

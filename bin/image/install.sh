@@ -9,6 +9,7 @@ own=$root/opt/ensemble/libexec
 
 install -d "$own"
 install -m 755 "$here/commands.sh" "$here/../zkServer.sh" "$own"
+ln -s zkServer.sh "$own/zkCli.sh"
 install -m 644 "$here/bitnami-library.sh" "$own"
 
 # link FILE FOLDER NAME...

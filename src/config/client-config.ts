@@ -1,8 +1,8 @@
 /**
- * Reads the properties file of ZooKeeper's Java client, which zkCli takes as
- * `-client-configuration`: the stores for TLS, and the login in a JAAS file. Nothing here opens a
- * store.
+ * Reads the properties of ZooKeeper's Java client, as zkCli takes them from its flags and its
+ * files: the stores for TLS, and the login in a JAAS file. Nothing here opens a store.
  */
+import { readClientFile, readClientFlags, readKafkaTlsFile } from "./client-entries.ts";
 import { ClientProperties } from "./client-properties.ts";
 import { ConfigError } from "./config-error.ts";
 import { readTextFile } from "./read-text-file.ts";
@@ -11,8 +11,6 @@ import { FILE_KEY, jaasPathOf, kerberosModuleOf } from "./security/sasl-settings
 import { readCiphers, readStore, readVersions, type StoreName } from "./security/tls-settings.ts";
 import { expandJaas } from "./syntax/expand-jaas.ts";
 import { parseJaasFile, type JaasModule } from "./syntax/jaas-file.ts";
-import { readJvmFlags } from "./syntax/jvm-flags.ts";
-import { parseProperties, type Property } from "./syntax/properties.ts";
 
 export interface ClientTls extends Pick<TlsSettings, "minVersion" | "maxVersion" | "ciphers"> {
   readonly keyStore: StoreSettings | null;
@@ -41,41 +39,61 @@ export interface ClientConfig {
 }
 
 export interface ClientConfigOptions {
-  /** Reads the environment, in which zkCli's start script finds Java's own properties. */
+  /** zkCli's properties file. */
+  readonly file: string | undefined;
+  /** The file of Kafka's `-zk-tls-config-file`. */
+  readonly kafkaTlsFile: string | undefined;
+  /** Whether all Java flags apply, as in zkCli. Otherwise only `java.security.*` do. */
+  readonly isZkCli: boolean;
+  /** Reads the environment, in which zkCli's start script finds the Java flags. */
   readonly variable: (name: string) => string | undefined;
-  /** Whether the user asks for TLS, whatever the file has. */
+  /** Whether the user asks for TLS, whatever the properties say. */
   readonly wantsTls: boolean;
-  /** Whether the user gives a login, which replaces that of the file. */
+  /** Whether the user gives a login, which replaces that of the properties. */
   readonly hasLogin: boolean;
 }
 
-/** @throws ConfigError */
-export function loadClientConfig(file: string, needs: ClientConfigOptions): ClientConfig {
-  const text = readTextFile(file, "properties");
-  if (text === null) throw new ConfigError({ file, expected: "an existing properties file" });
-  const flags = javaProperties(needs);
-  const own = flags.filter(({ key }) => key.startsWith("java.security."));
-  const values = new ClientProperties(file, [...own, ...parseProperties(text, file)], flags);
+/** The JAAS sections of ZooKeeper's servers and of Kafka. */
+const SECTION_OF_OTHERS = /^(?:Server|Quorum\w+|(?:\w+\.)?Kafka\w+)$/u;
+
+const NO_REVOCATION = "false, because this client cannot check revocation";
+
+/** The TLS settings that this client cannot apply, each with what it expects instead. */
+const UNSUPPORTED: Readonly<Record<string, string>> = {
+  "ssl.crl": NO_REVOCATION,
+  "ssl.ocsp": NO_REVOCATION,
+  "com.sun.net.ssl.checkRevocation": NO_REVOCATION,
+  "ssl.context.supplier.class": "key and trust stores, because Java classes cannot be loaded",
+  "jdk.tls.client.protocols": "zookeeper.ssl.enabledProtocols instead",
+  "jdk.tls.client.cipherSuites": "zookeeper.ssl.ciphersuites instead",
+};
+
+/** @throws ConfigError, also for a security setting that cannot be applied. */
+export function loadClientConfig(needs: ClientConfigOptions): ClientConfig {
+  const { file, kafkaTlsFile, isZkCli, variable } = needs;
+  const flags = readClientFlags(variable, isZkCli ? undefined : ["CLIENT_JVMFLAGS", "JVMFLAGS"]);
+  const entries = [
+    ...flags.filter(({ key }) => isZkCli || key.startsWith("java.security.")),
+    ...(file === undefined ? [] : readClientFile(file)),
+    ...(kafkaTlsFile === undefined ? [] : readKafkaTlsFile(kafkaTlsFile)),
+  ];
+  const files = [file, kafkaTlsFile].filter((name) => name !== undefined);
+  const values = new ClientProperties(files, entries, flags);
   // Java needs this key for TLS. Ensemble does not, so only mark it as read.
   values.text("clientCnxnSocket");
+  const tlsKey = kafkaTlsFile === undefined ? "client.secure" : "ssl.client.enable";
   const tls =
     values.boolean("client.secure", false) || needs.wantsTls
       ? readTls(values)
-      : values.skip("zookeeper.client.secure is not true", () => readTls(values));
+      : values.skip(`zookeeper.${tlsKey} is not true`, () => readTls(values));
   const isOn = values.boolean("sasl.client", true);
   const reason = isOn
     ? "the command-line credentials take precedence"
     : "zookeeper.sasl.client is false";
-  const login =
-    isOn && !needs.hasLogin ? readLogin(values) : values.skip(reason, () => readLogin(values));
-  return { tls, login, warnings: values.unused() };
-}
-
-function javaProperties({ variable }: ClientConfigOptions): Property[] {
-  return ["CLIENT_JVMFLAGS", "JVMFLAGS"].flatMap((origin) => {
-    const { properties = [] } = readJvmFlags({ common: variable(origin), commandLine: [] });
-    return properties.map((property) => ({ ...property, origin }));
-  });
+  const warnings: string[] = [];
+  const read = (): ClientLogin | null => readLogin(values, warnings);
+  const login = isOn && !needs.hasLogin ? read() : values.skip(reason, read);
+  return { tls, login, warnings: [...warnings, ...values.unused()] };
 }
 
 function readTls(values: ClientProperties): ClientTls {
@@ -86,27 +104,43 @@ function readTls(values: ClientProperties): ClientTls {
       ["password", "passwordPath", "type"].map((part) => values.text(`${name}.${part}`)),
     );
   };
+  for (const [name, expected] of Object.entries(UNSUPPORTED)) {
+    if (!/^false$/iu.test(values.text(name) ?? "false")) throw values.error(name, expected);
+  }
+  const trustStore = storeOf("ssl.trustStore");
+  // Java would trust only the CAs in that store, and this client all public ones.
+  if (trustStore === null && values.text("javax.net.ssl.trustStore") !== null) {
+    throw values.error("javax.net.ssl.trustStore", "zookeeper.ssl.trustStore.location instead");
+  }
   // Java's clients also accept TLS 1.2 when their protocol is TLS 1.3.
   const protocol = values.text("ssl.protocol")?.replace("TLSv1.3", "TLS") ?? "TLS";
   return {
     keyStore: storeOf("ssl.keyStore"),
-    trustStore: storeOf("ssl.trustStore"),
+    trustStore,
     checksHost: values.boolean("ssl.hostnameVerification", true),
     ciphers: readCiphers(values, "ssl"),
     ...readVersions(values, "ssl", protocol),
   };
 }
 
-function readLogin(values: ClientProperties): ClientLogin | null {
+function readLogin(values: ClientProperties, warnings: string[]): ClientLogin | null {
   const file = jaasPathOf(values.text(FILE_KEY));
   if (file === null) {
     return values.skip(`${FILE_KEY} names no JAAS file`, () => values.text("sasl.clientconfig"));
   }
   const text = readTextFile(file);
   if (text === null) throw values.error(FILE_KEY, "an existing JAAS file");
-  const name = values.text("sasl.clientconfig") ?? "Client";
-  const written = parseJaasFile(text, file).get(name);
+  const chosen = values.text("sasl.clientconfig");
+  const name = chosen ?? "Client";
+  const sections = parseJaasFile(text, file);
+  const written = sections.get(name);
   if (written === undefined) {
+    // Beside a server, the variables name that server's file. zkCli then has no login.
+    const isOfOthers = sections.keys().some((section) => SECTION_OF_OTHERS.test(section));
+    if (chosen === null && isOfOthers && values.mayBeOfServer(FILE_KEY)) {
+      warnings.push(`${file}: no section '${name}', so this session has no SASL login`);
+      return null;
+    }
     const expected = `a section '${name}', or zookeeper.sasl.client=false`;
     throw new ConfigError({ file, expected });
   }

@@ -1,8 +1,9 @@
 /**
- * The entries of a Java client's properties file. It records which entries were read, so that all
+ * A Java client's properties, from flags and files. It records which entries were read, so that all
  * others can be reported as having no effect.
  */
 import { nearestName } from "../base/index.ts";
+import { CLIENT_ONLY_VARIABLE, CLIENT_SECURITY_KEY, type ClientEntry } from "./client-entries.ts";
 import { ConfigError } from "./config-error.ts";
 import type { Property } from "./syntax/properties.ts";
 
@@ -10,11 +11,11 @@ import type { Property } from "./syntax/properties.ts";
 const PREFIX = "zookeeper.";
 
 /** Anything else may be a piece of a password, so messages leave it out. */
-const usualKey = /^(?:zookeeper|java|jute|ssl|sasl|client)\.[\w.]+$/iu;
+const usualKey = /^(?:zookeeper|javax?|jute|ssl|sasl|client)\.[\w.]+$/iu;
 
 export class ClientProperties {
-  readonly #file: string;
-  readonly #entries: readonly Property[];
+  readonly #files: readonly string[];
+  readonly #entries: readonly ClientEntry[];
   readonly #flags: readonly Property[];
   readonly #used = new Set<Property>();
   /** The keys that were asked for, each with the reason why it has no effect, if there is one. */
@@ -22,8 +23,12 @@ export class ClientProperties {
   #reason: string | null = null;
 
   /** @param entries - of two entries with the same key, the later one counts. */
-  constructor(file: string, entries: readonly Property[], flags: readonly Property[]) {
-    this.#file = file;
+  constructor(
+    files: readonly string[],
+    entries: readonly ClientEntry[],
+    flags: readonly Property[],
+  ) {
+    this.#files = files;
     this.#entries = entries;
     this.#flags = flags;
   }
@@ -58,27 +63,42 @@ export class ClientProperties {
     return null;
   }
 
+  /** Whether a value comes from a variable that servers read too. */
+  mayBeOfServer(name: string): boolean {
+    const entry = this.#entry(name);
+    return entry !== undefined && isShared(entry);
+  }
+
   place(name: string): { readonly file: string; readonly line: number } {
     const entry = this.#entry(name);
-    return { file: entry?.origin ?? this.#file, line: entry?.line ?? 0 };
+    return {
+      file: entry?.origin ?? this.#files[0] ?? CLIENT_ONLY_VARIABLE,
+      line: entry?.line ?? 0,
+    };
   }
 
   /** Returns the error for a wrong value, which must not be a password. */
   error(name: string, expected: string): ConfigError {
     const { file, line } = this.place(name);
-    const found = this.#entry(name)?.value ?? "";
-    return new ConfigError({ file, key: keyOf(name), expected, found, ...(line > 0 && { line }) });
+    const { value: found = "", writtenKey: key = keyOf(name) } = this.#entry(name) ?? {};
+    return new ConfigError({ file, key, expected, found, ...(line > 0 && { line }) });
   }
 
-  /** Returns a warning for each entry of the file that nobody has read. */
+  /** Returns a warning for each line of a file, and each security flag, that nobody has read. */
   unused(): string[] {
-    const own = this.#entries.filter(({ line }) => line > 0);
-    if (own.length === 0) return [`${this.#file}: the file has no entries`];
-    const unused = own.filter((entry) => !this.#used.has(entry));
-    return unused.map(({ key, line }) => {
-      const subject = usualKey.test(key) ? key : "this line";
-      return `${this.#file}:${line}: ${subject} has no effect${this.#explain(key)}`;
+    const empty = this.#files.filter((file) => !this.#entries.some((one) => one.origin === file));
+    const unused = this.#entries.filter((entry) => {
+      if (this.#used.has(entry) || isShared(entry)) return false;
+      return entry.line > 0 || CLIENT_SECURITY_KEY.test(entry.key);
     });
+    return [
+      ...empty.map((file) => `${file}: the file has no entries`),
+      ...unused.map(({ key, writtenKey = key, origin, line }) => {
+        const subject = usualKey.test(writtenKey) ? writtenKey : "this line";
+        const place = line > 0 ? `${origin}:${line}` : origin;
+        return `${place}: ${subject} has no effect${this.#explain(key)}`;
+      }),
+    ];
   }
 
   #explain(key: string): string {
@@ -89,11 +109,15 @@ export class ClientProperties {
     return nearest === null ? "" : `; did you mean ${keyOf(nearest)}?`;
   }
 
-  #entry(name: string): Property | undefined {
+  #entry(name: string): ClientEntry | undefined {
     return this.#entries.findLast(({ key }) => key === keyOf(name));
   }
 }
 
+function isShared({ line, origin }: ClientEntry): boolean {
+  return line === 0 && origin !== CLIENT_ONLY_VARIABLE;
+}
+
 function keyOf(name: string): string {
-  return name.startsWith("java.") ? name : PREFIX + name;
+  return /^(?:javax?|jdk|com)\./u.test(name) ? name : PREFIX + name;
 }

@@ -4,13 +4,14 @@
  * own.
  */
 import { Option, type Command } from "commander";
+import { ZKCLI_OPTION } from "../shared/access/access-options.ts";
 import { addServerOptions } from "../shared/access/server-options.ts";
 import { addExamples } from "../shared/examples.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { addOutputOptions } from "../shared/output/output.ts";
 import { listCommands } from "./command-list.ts";
 import type { ShellFlags } from "./run.ts";
-import { ZKCLI_OPTION, translateOptions } from "./zkcli-options.ts";
+import { KAFKA_TLS_OPTION, translateOptions } from "./zkcli-options.ts";
 
 interface WatchFlags extends ShellFlags {
   readonly recursive?: boolean;
@@ -40,6 +41,7 @@ function defineShell(command: Command, run: RunShell): void {
     .option("-r, --read-only", "also accept a read-only server without a quorum")
     .option("--stop-on-error", "stop a script at the first failed command")
     .addOption(new Option(ZKCLI_OPTION).hideHelp())
+    .addOption(new Option(`${KAFKA_TLS_OPTION} <file>`).hideHelp().implies({ zkcli: true }))
     .passThroughOptions()
     .addHelpText("after", () => `\n${listCommands().join("\n")}`)
     .action((words: string[], flags: ShellFlags) =>

@@ -10,6 +10,7 @@ import { parseArguments } from "./parse-arguments.ts";
 import { readLine, type ParsedLine } from "./read-line.ts";
 import type { ShellContext, ShellSetting } from "./shell-context.ts";
 import { createOutput, type ShellOutput } from "./shell-output.ts";
+import { zkCliLineOf } from "./zkcli-errors.ts";
 
 /** One run of the shell. */
 export interface Shell extends ShellSetting {
@@ -69,9 +70,12 @@ export function shellExitCode(failure: Failure, isZkCli: boolean): number {
   return isZkCli ? ExitCode.refused : exitCodeOf(failure, "shell");
 }
 
-/** Prints a failure as a result, which only JSON output shows. */
-export function showFailure({ show }: ShellOutput, error: unknown, isZkCli: boolean): void {
+/** Prints a failure as a result, which only JSON output shows, or else as zkCli would. */
+export function showFailure(output: ShellOutput, error: unknown, isZkCli: boolean): void {
   if (!isFailure(error)) return;
+  const { show, remark, isJson } = output;
+  const line = isZkCli && !isJson ? zkCliLineOf(error) : null;
+  if (line !== null) remark(line);
   const { code, message } = error;
   const path = error instanceof ZkError ? error.path : undefined;
   show({ error: { code, message, path, exitCode: shellExitCode(error, isZkCli) } });

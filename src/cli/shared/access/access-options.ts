@@ -30,6 +30,9 @@ const OPTIONS = {
   "client-configuration": ["<file>", "read TLS and SASL settings from a zkCli properties file"],
 } as const;
 
+/** A hidden option of the shell: the caller expects zkCli, with its variables and exit codes. */
+export const ZKCLI_OPTION = "--zkcli";
+
 /** The options for a file whose text can be in a variable instead. */
 const HAS_VARIABLE = /-password-file$|^auth-file$/u;
 
@@ -55,8 +58,8 @@ export function addAccessOptions(command: Command, prefix = ""): Command {
     const option = new Option(`${flag} ${value}`.trim(), description + fallback);
     command.addOption(option.helpGroup(heading));
   }
-  for (const name of MAY_WARN) {
-    command.on(`option:${flagOf(prefix, name).slice("--".length)}`, () => {
+  for (const flag of [...MAY_WARN.map((name) => flagOf(prefix, name)), ZKCLI_OPTION]) {
+    command.on(`option:${flag.slice("--".length)}`, () => {
       command.setOptionValue(WARN_KEY, warnOnce(command));
     });
   }

@@ -13,6 +13,12 @@ interface ConfiguredAccess {
   readonly sasl?: SaslOptions;
 }
 
+/** The hidden options of the shell, when it stands in for zkCli. */
+interface ZkCliFlags {
+  readonly zkcli?: boolean;
+  readonly zkTlsConfigFile?: string;
+}
+
 /**
  * @param flags - the parsed options of the command.
  * @param prefix - as given to `addAccessOptions`.
@@ -24,7 +30,7 @@ export function readAccess(flags: object, env: Environment, prefix = ""): Access
     throw eitherOr(values.flag("sasl-user"), values.flag("kerberos"));
   }
   const tokenFile = values.text("token-file");
-  const configured = readClientConfiguration(values);
+  const configured = readClientConfiguration(values, flags);
   const given = values.wants("tls") ? { ...configured.tls, ...readTls(values) } : configured.tls;
   const { server } = flags as { readonly server?: unknown };
   const tls = prefix === "" ? withSecretTls(given, server, values) : given;
@@ -145,14 +151,18 @@ function eitherOr(one: string, other: string): EnsembleError {
 }
 
 /**
- * The option `--client-configuration`: turns zkCli's properties file into a client's options.
- * Returns the access that the file gives, if there is one. @throws EnsembleError
+ * Turns zkCli's properties into a client's options: those of `--client-configuration`, and in place
+ * of zkCli also those of its variables. @throws EnsembleError
  */
-function readClientConfiguration(values: AccessValues): ConfiguredAccess {
+function readClientConfiguration(values: AccessValues, flags: ZkCliFlags): ConfiguredAccess {
   const file = values.text("client-configuration");
-  if (file === undefined) return {};
+  const { zkcli: isZkCli = false, zkTlsConfigFile: kafkaTlsFile } = flags;
+  if (file === undefined && !isZkCli) return {};
   try {
-    const { tls, login, warnings } = loadClientConfig(file, {
+    const { tls, login, warnings } = loadClientConfig({
+      file,
+      kafkaTlsFile,
+      isZkCli,
       variable: (name) => values.variable(name),
       wantsTls: values.wants("tls"),
       hasLogin: values.wants("sasl") || values.wants("kerberos"),
