@@ -58,6 +58,7 @@ release compat-quorum "${vitest[@]}" test/compat/{hand-over,mixed-!(quorum),obse
 extended compat-procedures "${vitest[@]}" test/compat/procedures.test.ts
 release compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,import*,migration*,old-*}.test.ts \
   test/compat/{tenants-*,upgrade-with-stop,zk-server}.test.ts
+release compat-launchers "${vitest[@]}" test/compat/launchers-*.test.ts
 release compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \
   test/compat/{default-codes,differential,exactly-once,kazoo,other-clients,quotas}.test.ts \
   test/compat/{outside-curator,queue-backlog,session-keys,shared-recipes,support}.test.ts
@@ -182,6 +183,7 @@ usual zookeeper 18m36s
 usual compat-quorum 6m07s
 usual compat-procedures 2m46s
 usual compat-migration 9m35s
+usual compat-launchers 1m00s
 usual compat-clients 3m57s
 usual compat-security 4m45s
 usual compat-backups 3m41s

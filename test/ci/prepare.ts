@@ -8,6 +8,7 @@ import { installClickHouse } from "../compat/support/chdb.ts";
 import { installClickHouseServer } from "../compat/support/clickhouse-server.ts";
 import { compileGitOps } from "../compat/support/gitops.ts";
 import { installKazoo, installKerberosKazoo } from "../compat/support/kazoo.ts";
+import { installLauncherScripts } from "../compat/support/launchers.ts";
 import { compileGo, installCurator, otherClients } from "../compat/support/other-clients.ts";
 import { installS3Server } from "../compat/support/s3-server.ts";
 import { installSaslCClient } from "../compat/support/sasl-c-client.ts";
@@ -43,6 +44,7 @@ const NEEDS: [RegExp, ...Install[]][] = [
   [/^compat-|^fresh-contention/u, installKazoo, ...otherClients.map(({ install }) => install)],
   [/^compat-/u, async () => classArchiveFlags(await installApacheZooKeeper())],
   [/^compat-clients/u, installClickHouse, installClickHouseServer],
+  [/^compat-launchers/u, installLauncherScripts, SYSTEMS.kafka],
   [/^compat-security/u, installKerberosKazoo],
   [/^compat-backups/u, installS3Server],
   [/^compat-tools/u, () => compileGo("telegraf", "telegraf-input")],

@@ -1,13 +1,14 @@
 /**
  * Builds ZooKeeper's C client with Cyrus SASL from Debian's source package, because Debian's own
- * build has no SASL. APT gets lists of its own, so the machine's stay as they are.
+ * build has no SASL.
  */
-import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import path from "node:path";
 import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
 import { installOnce } from "../../support/installs/cache.ts";
 import { requireTools } from "../../support/installs/missing-tools.ts";
 import { runCommand } from "../../support/processes/run-command.ts";
+import { unpackZooKeeperSource } from "./zookeeper-source.ts";
 
 const CLIENT = "zookeeper-client/zookeeper-client-c";
 const timeoutMs = 300_000;
@@ -16,7 +17,7 @@ const timeoutMs = 300_000;
 export async function installSaslCClient(): Promise<string[]> {
   requireTools("build the C client with SASL", ["gcc", "cmake", "cyrusSasl"]);
   const folder = await installOnce("c-client-with-sasl", async (building) => {
-    await unpackSource(building);
+    await unpackZooKeeperSource(building);
     await build(building);
   });
   return [
@@ -24,27 +25,6 @@ export async function installSaslCClient(): Promise<string[]> {
     ...["-DTHREADED", "-DHAVE_CYRUS_SASL_H", `-L${path.join(folder, "build")}`],
     ...["-lzookeeper", "-lhashtable", "-lsasl2", "-lm", "-pthread"],
   ];
-}
-
-async function unpackSource(folder: string): Promise<void> {
-  const cwd = path.join(folder, "apt");
-  mkdirSync(path.join(cwd, "lists/partial"), { recursive: true });
-  const apt = (...args: string[]) => runCommand("apt-get", args, { cwd, timeoutMs });
-  const format = "deb-src $(REPO_URI) $(RELEASE) main";
-  const { stdout } = await apt("indextargets", "--format", format, "Origin: Debian");
-  if (stdout === "") throw new Error("APT has no lists of Debian: run apt-get update");
-  writeFileSync(path.join(cwd, "sources.list"), stdout);
-  const own = [
-    `Dir::Etc::SourceList=${cwd}/sources.list`,
-    "Dir::Etc::SourceParts=/dev/null",
-    `Dir::State::Lists=${cwd}/lists`,
-    `Dir::Cache=${cwd}`,
-  ].flatMap((option) => ["-o", option]);
-  await apt(...own, "update");
-  await apt(...own, "source", "--download-only", "zookeeper");
-  const archives = globSync(`${cwd}/*.orig.tar.{gz,xz}`);
-  await runCommand("tar", ["--strip-components=1", "-xf", ...archives], { cwd: folder });
-  rmSync(cwd, { recursive: true });
 }
 
 async function build(cwd: string): Promise<void> {
