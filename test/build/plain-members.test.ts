@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { ROOT } from "../../scripts/build/module-ids.ts";
 import { plainMembers, withPlainMembers } from "../../scripts/build/plain-members.ts";
 
-/** Returns the value of the last statement, as JSON. */
+/** Returns the enumerable part of the last statement's value. */
 function resultOf(code: string): unknown {
-  return JSON.parse(JSON.stringify(runInNewContext(withPlainMembers("a.ts", code))));
+  return structuredClone(runInNewContext(withPlainMembers("a.ts", code)));
 }
 
 test("fields, methods and accessors keep their meaning, and texts stay as they are", () => {
