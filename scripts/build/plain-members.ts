@@ -3,9 +3,9 @@
  * class `Fifo` becomes `next$Fifo`. V8 makes private members cheap only in its last compiler, which
  * code that runs once per batch or per connection reaches late, or never.
  *
- * The compiler has checked the privacy by then. But ordinary fields are enumerable. So the code for
- * logins, TLS and encryption is not listed, a field that is named as a secret stays private, and the
- * library, whose objects users print, is left as it is.
+ * The compiler has checked the privacy by then. But ordinary fields are enumerable. So the folders
+ * for clients' logins, TLS and encryption are not listed, a field that is named as a secret stays
+ * private, and the library, whose objects users print, is left as it is.
  */
 import { relative } from "node:path";
 import type { Plugin } from "rolldown";

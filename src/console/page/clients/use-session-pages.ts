@@ -34,7 +34,8 @@ export function useSessionPages(filter: string, sort: SessionOrder): SessionPage
   const isCurrent = isHeld || asked.isCurrent;
   const turn = (step: -1 | 1): void => {
     if (!isCurrent || view === undefined) return;
-    const next = view.isRanking ? { held: view, heldMs: Date.now() } : { after: view.next ?? "" };
+    const heldMs = asked.staleSinceMs ?? Date.now();
+    const next = view.isRanking ? { held: view, heldMs } : { after: view.next ?? "" };
     setPaging({
       list,
       places: step < 0 ? places.slice(0, -1) : [...places, isHeld ? place : next],
@@ -44,8 +45,11 @@ export function useSessionPages(filter: string, sort: SessionOrder): SessionPage
     if (isHeld) setPaging({ list, places: [] });
     asked.reload();
   };
-  const heldMs = isHeld ? place.heldMs : null;
-  return { ...asked, ...cutPage(view, places.length), isCurrent, heldMs, turn, reload };
+  // Nothing is asked while a ranking stands still, so an earlier failure would never end.
+  const state = isHeld
+    ? { ...asked, failure: undefined, staleSinceMs: null, heldMs: place.heldMs }
+    : { ...asked, heldMs: null };
+  return { ...state, ...cutPage(view, places.length), isCurrent, turn, reload };
 }
 
 function cutPage(
