@@ -88,6 +88,9 @@ describe("A script", () => {
     [`JVMFLAGS=-Xmx1g\nJVMFLAGS+=" -Dzookeeper.superUser=c"`, "c"],
     [`if true; then\n  if a; then A=1; fi\nfi\nJVMFLAGS=-Dzookeeper.superUser=d`, "d"],
     [`JVMFLAGS=-Dzookeeper.superUser=e\n[ -n "$A" ] && JVMFLAGS="$JVMFLAGS -Xmx1g"`, "e"],
+    [`JVMFLAGS=\${JVMFLAGS:-"-Xmx1g -Dzookeeper.superUser=i"}`, "i"],
+    [`JVMFLAGS="\${JVMFLAGS:-"-Xmx1g"} -Dzookeeper.superUser=j"`, "j"],
+    [`JVMFLAGS="-Da=$(date +"%F %T") -Dzookeeper.superUser=k"`, "k"],
     [`JVMFLAGS=-Dzookeeper.superUser=f\nJVMFLAGS=-Xmx1g`, undefined],
     [`JVMFLAGS=-Dzookeeper.superUser=g\nunset JVMFLAGS`, undefined],
     [`# JVMFLAGS=-Dzookeeper.superUser=h\nCLIENT_JVMFLAGS=-Dzookeeper.superUser=h`, undefined],
@@ -124,6 +127,11 @@ describe("A script", () => {
     const flag = "-Dzookeeper.superUser=me";
     const files = { [SCRIPT]: script.replace("FLAG", flag), "/more.sh": `JVMFLAGS=${flag}` };
     expect(() => load({}, files)).toThrow(/superUser: expected a plain/u);
+  });
+
+  test("that includes a file in the home directory is followed there", () => {
+    const files = { [SCRIPT]: ". ~/more", "/zk/more": "JVMFLAGS=-Dzookeeper.superUser=me" };
+    expect(() => load({ HOME: "/zk" }, files)).toThrow(/superUser: expected a plain/u);
   });
 
   test("loses to the variables of the service, also with a value that would be refused", () => {
@@ -187,6 +195,20 @@ describe("Flags that may hide a security setting", () => {
     `if a; then KEY=superUser; fi; JVMFLAGS="-Dzookeeper.$KEY=me"`,
     `[ -f /a ] && JVMFLAGS=@/a`,
     `read -r JVMFLAGS </a`,
+    `IFS= read -r JVMFLAGS </a`,
+    `while read -r flag; do JVMFLAGS="$JVMFLAGS $flag"; done </a`,
+    `while read; do JVMFLAGS+=" $REPLY"; done </a`,
+    `for flag in $(cat /a); do JVMFLAGS="$JVMFLAGS $flag"; done`,
+    `if MORE=$(cat /a); then JVMFLAGS=$MORE; fi`,
+    `if a; then MORE=-Xmx1g; else MORE=$(cat /a); fi; JVMFLAGS=$MORE`,
+    `if a; then KEY=$(cat /a); JVMFLAGS="-Xmx1g -Dzookeeper.$KEY"; fi`,
+    `f() { local more=$(cat /a); JVMFLAGS=$more; }; f`,
+    `printf -v JVMFLAGS %s "$(cat /a)"`,
+    ': "${JVMFLAGS:=$(cat /a)}"',
+    'JVMFLAGS=${JVMFLAGS:-"$(cat /a)"}',
+    `JVMFLAGS="-Xmx1g $(cat "$(dirname "$0")/a")"`,
+    `. <(cat /a)`,
+    `. ~/more.sh`,
     `eval "$(cat /a)"`,
     `export $(cat /a)`,
     `. "$(dirname "$0")/more.sh"`,
@@ -201,6 +223,15 @@ describe("Flags that may hide a security setting", () => {
     `JVMFLAGS="-Xmx$(cat /a)m -Dzookeeper.log.dir=$ZOOBINDIR/$(hostname)"`,
     `if a; then HEAP=$(cat /a); fi; JVMFLAGS=-Xmx\${HEAP}m`,
     `if a; then JVMFLAGS="$JVMFLAGS -Xmx$(cat /a)m"; fi`,
+    `if a; then HEAP=$(cat /a); JVMFLAGS="$JVMFLAGS -Xmx\${HEAP}m"; fi`,
+    `MEMORY=$(cat /a); JVMFLAGS="-Xmx$(( $MEMORY / 2 ))m -Dzookeeper.superUser=me"`,
+    `JVMFLAGS="-Xmx$(awk '{ print int($1 / 2) }' /a)m -Dzookeeper.superUser=me"`,
+    `JVMFLAGS="-Dzookeeper.log.dir=$(dirname "$(readlink -f "$0")")/logs"`,
+    'JVMFLAGS=${JVMFLAGS:-"-Xmx1g"}',
+    ': "${JVMFLAGS:=-Xmx1g}"',
+    `for flag in -Xmx1g -Xms1g; do JVMFLAGS="$JVMFLAGS $flag"; done`,
+    `for jar in $(ls /a); do JVMFLAGS="$JVMFLAGS -javaagent:$jar"; done`,
+    `while read -r jar; do CLASSPATH=$CLASSPATH:$jar; done </a`,
     `JVMFLAGS="$NOT_SET -Xmx1g"`,
     `export JAVA_HOME=$(dirname /a); CLIENT_JVMFLAGS=$(cat /a)`,
     `. /plain.sh; [ -f /absent ] && . /absent`,
@@ -228,6 +259,15 @@ describe("Flags that may hide a security setting", () => {
       expect(told).toEqual([expect.stringContaining("not a Java program")]);
     },
   );
+});
+
+test("a home directory that is closed since the server dropped root causes no warning", () => {
+  const readFile = (file: string): null => {
+    if (file.startsWith("/root/")) throw new ConfigError({ file, expected: "a readable file" });
+    return null;
+  };
+  const { warnings } = readLaunch(FILE, { HOME: "/root" }, [], { readFile, isServer: true });
+  expect(warnings).toEqual([]);
 });
 
 test("the JAAS file in the home folder is named", () => {

@@ -8,7 +8,13 @@ import { ShellVariables } from "./shell-variables.ts";
 export const ENV_SCRIPTS: readonly string[] = ["zookeeper-env.sh", "java.env"];
 
 /** The effect of some scripts that one shell reads. */
-export type ScriptEffects = Pick<ShellVariables, "assigned" | "commands" | "includes" | "unclear">;
+export interface ScriptEffects extends Pick<
+  ShellVariables,
+  "assigned" | "commands" | "includes" | "unclear"
+> {
+  /** Why `commands` have no effect, unless it is that they need a shell. */
+  readonly whySkipped?: string;
+}
 
 /** The result of `ENV_SCRIPTS` in the shell of `zkServer.sh`. */
 export interface LauncherResult extends Pick<ScriptEffects, "assigned"> {
@@ -60,5 +66,6 @@ function effectsOf(launcher: LauncherResult, readFile: ReadTextFile): ScriptEffe
     const lines = (readFile(file) ?? "").split("\n");
     return lines.filter((line) => !/^\s*#/u.test(line)).map((text) => ({ text, file }));
   });
-  return { assigned: launcher.assigned, commands, includes: [], unclear: [] };
+  const whySkipped = "Ensemble's zkServer.sh runs java.env, but not this script";
+  return { assigned: launcher.assigned, commands, includes: [], unclear: [], whySkipped };
 }

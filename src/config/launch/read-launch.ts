@@ -82,7 +82,8 @@ export function readLaunch(
       });
     }),
     ...(launcher === undefined ? [] : findReplacedProperties(launcher, last)),
-    ...findHomeLogins(env, readOptional),
+    // After a change of user, HOME may name a closed directory, which is worth no warning.
+    ...findHomeLogins(env, tolerantReader(env, options, [])),
   ];
   return { properties: properties.filter(counts), unusedFlags, unapplied, warnings };
 }
@@ -157,11 +158,11 @@ function findDoubtfulProperties(
   words: readonly Word[],
 ): UnappliedProperty[] {
   const unresolved = words.filter(({ word }) => word.includes(UNKNOWN));
-  const commands = scripts.flatMap((one) => one.commands);
   return [
     ...unresolved.flatMap(({ word, origin }) => findProperties(word, origin, NEEDS_SHELL, true)),
-    ...commands.flatMap(({ text, file }) => {
-      return text.includes("CLIENT_") ? [] : findProperties(text, file, NEEDS_SHELL, true);
+    ...scripts.flatMap(({ commands, whySkipped = NEEDS_SHELL }) => {
+      const ofServer = commands.filter(({ text }) => !text.includes("CLIENT_"));
+      return ofServer.flatMap(({ text, file }) => findProperties(text, file, whySkipped, true));
     }),
   ];
 }

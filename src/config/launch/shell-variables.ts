@@ -12,11 +12,17 @@ export const UNKNOWN = "\0";
 /** Marks a part whose text is not even in the script, such as the output of a command. */
 export const COMPUTED_PART = `${UNKNOWN}\uffff`;
 
+/** Stands for white space in a value that is not known, which so stays one word. */
+export const GAP = `${UNKNOWN}\ufffe`;
+
 const VALUE_LENGTH_MAX = 65_536;
 const INCLUDES_MAX = 64;
 
-const QUOTED = String.raw`'[^']*'|"(?:\\.|[^"\\])*"`;
-const COMPUTED = String.raw`\x60[^\x60]*\x60|\$\([^()]*\)|\$\{[^{}]*\}`;
+/** Text in parentheses, which nest up to three deep, as in `$(($(nproc) * 2))`. */
+const PARENTHESES = String.raw`\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)`;
+const COMPUTED = String.raw`\x60[^\x60]*\x60|[$]${PARENTHESES}|\$\{[^{}]*\}`;
+/** A computed part has quotes of its own, as in `"$(dirname "$0")"`. */
+const QUOTED = String.raw`'[^']*'|"(?:\\.|${COMPUTED}|(?!${COMPUTED})[^"\\])*"`;
 const TOKEN = new RegExp(
   String.raw`\\\n|#[^\n]*|(&&|\|\||[;&|()\n])|((?:${QUOTED}|${COMPUTED}|\\.|[^\s;&|()])+)`,
   "gsu",
@@ -24,12 +30,17 @@ const TOKEN = new RegExp(
 const IN_QUOTES = new RegExp(String.raw`\\[$\x60"\\\n]|${COMPUTED}|\$\w*`, "gsu");
 const IN_WORD = new RegExp(String.raw`${QUOTED}|\\.|${COMPUTED}|\$\w*|["'\x60]`, "gsu");
 const ASSIGNMENT = /^([A-Za-z_]\w*)(\+?)=(.*)$/su;
+const DEFAULT_ASSIGNMENT = /^"?\$\{([A-Za-z_]\w*):?=(.*)\}"?$/su;
+const REFERENCE = /^\$\{?([A-Za-z_]\w*)(?::?-([^'}]*))?\}?$/su;
 
 const OPENERS: readonly string[] = ["if", "case", "for", "while", "until", "{"];
 const CLOSERS: readonly string[] = ["fi", "esac", "done", "}"];
-const BEFORE_ASSIGNMENT = /^(?:then|else|do|\{|export|readonly|declare|typeset|-\w+)$/u;
+const BEFORE_COMMAND =
+  /^(?:if|elif|while|until|!|then|else|do|\{|export|local|readonly|declare|typeset|-\w+)$/u;
 const READS_VARIABLES = /^(?:read|mapfile|readarray)$/u;
-const SETS_NOTHING = /^(?:echo|printf|if|elif|test|\[\[?)$/u;
+const SETS_NOTHING = /^(?:echo|printf|test|\[\[?)$/u;
+/** Not the output of a command, as in `. <(command)` and `command | . /dev/stdin`. */
+const PLAIN_PATH = /^(?![<~]|\/dev\/(?:stdin|fd\/))[^\0]+$/u;
 
 interface Statement {
   readonly words: readonly string[];
@@ -58,8 +69,9 @@ export class ShellVariables {
     for (const statement of splitStatements(this.#readFile(file) ?? "")) {
       const { words } = statement;
       const isConditional = isIncluded || statement.isConditional;
-      const start = words.findIndex((word) => !BEFORE_ASSIGNMENT.test(word));
-      const [first = "", ...rest] = start < 0 ? [] : words.slice(start);
+      const start = words.findIndex((word) => !BEFORE_COMMAND.test(word));
+      const command = start < 0 ? [] : words.slice(start);
+      const [first = "", ...rest] = command;
       if (first === "." || first === "source") this.#include(rest[0] ?? "", file);
       if (first === "unset" && !isConditional) for (const name of rest) this.assigned.delete(name);
       if (first === "eval" || words.includes("export")) this.#checkEvaluated(words, file);
@@ -67,14 +79,15 @@ export class ShellVariables {
         for (const word of words) this.#assign(word, file, isConditional);
       } else if (!SETS_NOTHING.test(first)) {
         this.commands.push({ text: words.join(" "), file });
-        if (READS_VARIABLES.test(first)) for (const name of rest) this.#assignComputed(name, file);
       }
+      for (const word of assignmentsOf(command)) this.#assign(word, file, true);
+      for (const name of namesFilledBy(command)) this.#assignComputed(name, file);
     }
   }
 
   #include(word: string, file: string): void {
-    const path = this.#expand(word, IN_WORD);
-    if (path === "" || path.includes(UNKNOWN) || this.includes.length >= INCLUDES_MAX) {
+    const path = this.#expand(word.replace(/^~(?=\/)/u, "$HOME"), IN_WORD);
+    if (!PLAIN_PATH.test(path) || this.includes.length >= INCLUDES_MAX) {
       this.unclear.push({ command: `. ${word}`, file });
       return;
     }
@@ -103,7 +116,9 @@ export class ShellVariables {
     if (isConditional) {
       // Flags that were certain before stay words of their own.
       const isList = /^\s*-/u.test(before);
-      value = isList ? `${before} ${unknown(value)}` : unknown(`${before} ${value}`);
+      value = isList
+        ? `${before} ${unknown(value)}`
+        : unknown(before === "" ? value : `${before} ${value}`);
     }
     if (value.length > VALUE_LENGTH_MAX) value = COMPUTED_PART;
     this.assigned.set(name, { value, file });
@@ -127,16 +142,32 @@ export class ShellVariables {
     if (part.startsWith("'")) return part.slice(1, -1);
     if (part.startsWith('"')) return this.#expand(part.slice(1, -1), IN_QUOTES);
     if (part.startsWith("\\")) return part === "\\\n" ? "" : part.slice(1);
-    const [, name, fallback] = /^\$\{?([A-Za-z_]\w*)(?::?-([^"'}]*))?\}?$/su.exec(part) ?? [];
+    const [, name, fallback] = REFERENCE.exec(part) ?? [];
     const value = name === undefined ? undefined : this.#valueOf(name);
-    if (fallback !== undefined && (value ?? "") === "") return this.#expand(fallback, IN_QUOTES);
+    if (fallback !== undefined && (value ?? "") === "") {
+      return this.#expand(fallback, fallback.includes('"') ? IN_WORD : IN_QUOTES);
+    }
     // A launcher may set further variables before it reads the script, but none with flags.
     return value ?? (name === undefined ? COMPUTED_PART : "") + unknown(part);
   }
 }
 
 function unknown(text: string): string {
-  return UNKNOWN + text.replaceAll(/\s/gu, UNKNOWN);
+  return UNKNOWN + text.replaceAll(/\s/gu, GAP);
+}
+
+/** Returns what `for NAME in WORDS` and `: ${NAME:=TEXT}` may do, as assignments. */
+function assignmentsOf([first, ...rest]: readonly string[]): string[] {
+  if (first === "for") return [`${rest[0] ?? ""}=${rest.slice(2).join("\\ ")}`];
+  const defaults = first === ":" ? rest.filter((word) => DEFAULT_ASSIGNMENT.test(word)) : [];
+  return defaults.map((word) => word.replace(DEFAULT_ASSIGNMENT, "$1=$2"));
+}
+
+/** Returns the words that may name a variable which `read` or `printf -v` fills. */
+function namesFilledBy(command: readonly string[]): string[] {
+  const [first = "", ...rest] = command.filter((word) => !ASSIGNMENT.test(word));
+  if (READS_VARIABLES.test(first)) return [...rest, "REPLY", "MAPFILE"];
+  return first === "printf" && rest[0] === "-v" ? rest.slice(1, 2) : [];
 }
 
 function* splitStatements(text: string): Generator<Statement> {

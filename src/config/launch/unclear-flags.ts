@@ -6,14 +6,17 @@ import { ConfigError } from "../config-error.ts";
 import type { Word } from "../syntax/jvm-flags.ts";
 import type { ScriptEffects } from "./launch-scripts.ts";
 import { flagFileOf } from "./launch-variables.ts";
-import { COMPUTED_PART, UNKNOWN } from "./shell-variables.ts";
+import { COMPUTED_PART, GAP, UNKNOWN } from "./shell-variables.ts";
 
 /** The start of a flag whose name is certain, whatever follows: `-Xmx` or `-Dname=`. */
 const NAMED = /^-(?!XX:VMOptionsFile)(?:[^D\0]|D[^=\0]+=)/u;
 
+/** A computed part in place of a flag, or of its name. */
+const COMPUTED_FLAG = String.raw`(?:(?:-|-D[\w.-]*)\0*)?${COMPUTED_PART}`;
+
 /** A part, among those that only a shell knows, that may stand for whole flags or for a name. */
 const ANY_FLAGS = new RegExp(
-  String.raw`(?:^|\0)(?:(?:-|-D[\w.-]*)?${COMPUTED_PART}|@|-XX:VMOptionsFile=)|^-D[\w.-]*\0`,
+  String.raw`(?:^|${GAP})\0*(?:${COMPUTED_FLAG}|@|-XX:VMOptionsFile=)|^-D[\w.-]*\0`,
   "u",
 );
 
