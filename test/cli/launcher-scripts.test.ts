@@ -49,6 +49,15 @@ test("a flag that a script exported ends with its line, and the caller's returns
   expect(superUser()).toBe("caller");
 });
 
+test("~/.bashrc cannot replace the flags of a caller that came through ssh", async () => {
+  const HOME = temporaryFolder();
+  writeFiles(HOME, { ".bashrc": "export JVMFLAGS=-Xmx1g" });
+  const { env, home } = await launch({}, { JVMFLAGS: user("caller") });
+  const throughSsh = { ...env, HOME, SSH_CLIENT: "127.0.0.1 50000 22", SHLVL: "0" };
+  const { settings } = launchedLoader(join(home, "etc/zoo.cfg"), { env: throughSsh })();
+  expect(settings.get("superUser")).toBe("caller");
+});
+
 test("a caller's setting that a script drops is named", async () => {
   const { load } = await launch({ "conf/java.env": "JVMFLAGS=-Xmx1g" }, { JVMFLAGS: user("me") });
   const told = load().warnings.map(({ message }) => message);
@@ -76,7 +85,7 @@ test("a security flag in zkEnv.sh, which only ZooKeeper runs, stops the server",
   const { home, load } = await launch({ "bin/zkEnv.sh": `# ${user("me")}\nA=-Dlog.dir=/a` });
   expect(load().settings.has("superUser")).toBe(false);
   writeFiles(home, { "bin/zkEnv.sh": `export SERVER_JVMFLAGS="${user("me")}"` });
-  expect(load).toThrow(/zkEnv\.sh: .*superUser: expected/u);
+  expect(load).toThrow(/zkEnv\.sh: .*superUser: expected .*runs java\.env, but not this/u);
 });
 
 test("a reload fails if a script exits, hangs or cannot be read", async () => {

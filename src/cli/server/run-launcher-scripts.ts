@@ -45,7 +45,9 @@ export function runLauncherScripts(
   if (launcher === undefined) return undefined;
   // The arguments of a process are public, and `setup` may hold passwords.
   const code = ['eval "$ENSEMBLE_LAUNCHER_SETUP"', "unset ENSEMBLE_LAUNCHER_SETUP", ...STEPS];
-  const { output, failure } = readProgramOutput([shell, "-c", code.join("\n"), launcher], {
+  // Below sshd, `bash -c` would first run ~/.bashrc, which the launcher does not.
+  const words = [shell, "--norc", "-c", code.join("\n"), launcher];
+  const { output, failure } = readProgramOutput(words, {
     env: { ...rest, ENSEMBLE_LAUNCHER_SETUP: setup },
     timeoutMs,
   });
