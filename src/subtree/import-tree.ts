@@ -4,8 +4,7 @@
  * next comparison finds the rest.
  */
 import { hasCode, type EnsembleClient, type TransactionOp } from "../client/index.ts";
-import { counterOf } from "../tree/index.ts";
-import { parentPath, isZooKeeperPath } from "../wire/index.ts";
+import { counterOf, isZooKeeperPath, parentPath } from "../wire/index.ts";
 import { conflictError, explainRejection, explainSize } from "./explain-rejection.ts";
 import { batchSteps, sizeOf, type Batch } from "./plan-batches.ts";
 import { ImportPlanner, type ImportOptions, type ImportPlan } from "./plan-import.ts";

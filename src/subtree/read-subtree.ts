@@ -8,8 +8,14 @@
 import { ZkError, hasCode, retry, withStoredOwner } from "../client/index.ts";
 import type { AclAndStat, DataAndStat, EnsembleClient } from "../client/index.ts";
 import { walkSubtree } from "../client/walk-subtree.ts";
-import { NodeKind, counterOf } from "../tree/index.ts";
-import { isZooKeeperPath, type Acl, type Stat, type StatPersisted } from "../wire/index.ts";
+import { NodeKind } from "../tree/index.ts";
+import {
+  counterOf,
+  isZooKeeperPath,
+  type Acl,
+  type Stat,
+  type StatPersisted,
+} from "../wire/index.ts";
 import { ANY_SESSION, SubtreeDraft } from "./subtree-draft.ts";
 import { SubtreeError } from "./subtree-error.ts";
 import { pathAt } from "./subtree-format.ts";

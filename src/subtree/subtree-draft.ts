@@ -3,8 +3,7 @@
  * zxid, as a server does with its own snapshots.
  */
 import { ZkError, withStoredOwner, type EnsembleClient } from "../client/index.ts";
-import { CHILD_COUNTER_MAX } from "../tree/index.ts";
-import type { Change } from "../wire/index.ts";
+import { CHILD_COUNTER_MAX, type Change } from "../wire/index.ts";
 import { subpathIn } from "./subtree-format.ts";
 import { Column, SubtreeTable, parentSubpath } from "./subtree-table.ts";
 

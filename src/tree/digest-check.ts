@@ -10,11 +10,17 @@
  * A snapshot does not record the error. If it has a saturated parent that was used in the same
  * epoch, the check learns the error from the first transactions, and verifies the rest against it.
  */
-import { OpCode, effectiveParts, parentPath, zxidCounter, zxidEpoch } from "../wire/index.ts";
+import {
+  CHILD_COUNTER_MAX,
+  OpCode,
+  effectiveParts,
+  parentPath,
+  zxidCounter,
+  zxidEpoch,
+} from "../wire/index.ts";
 import type { DecodedTxn, SingleTxn, Txn, TxnView } from "../wire/index.ts";
 import type { DataTree } from "./data-tree.ts";
 import { DIGEST_VERSION } from "./digest.ts";
-import { CHILD_COUNTER_MAX } from "./nodes/child-counter.ts";
 import { STAT_ROW_BYTES, StatRow } from "./nodes/stat-row.ts";
 import type { ZNode } from "./nodes/znode.ts";
 

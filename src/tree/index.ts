@@ -11,7 +11,7 @@ export type { ConfigView } from "./reads/config-view.ts";
 export { DigestCheck, isDone, newestChange } from "./digest-check.ts";
 export { DIGEST_VERSION } from "./digest.ts";
 export { NamespaceLoad } from "./namespace-load.ts";
-export { CHILD_COUNTER_MAX, counterOf, isBusyCounter, rankParents } from "./nodes/child-counter.ts";
+export { isBusyCounter, rankParents } from "./nodes/child-counter.ts";
 export type { BusyParent } from "./nodes/child-counter.ts";
 export { NodeKind, nodeKind, ttlOf, ttlOwner } from "./nodes/node-kind.ts";
 export type { AclChange, TreeListener } from "./nodes/node-store.ts";

@@ -1,6 +1,7 @@
 /** Public API of `wire/`: codecs of the client, quorum and election ports and of the disk. */
 export { adler32 } from "./adler32.ts";
 export { SPARE_BYTES, intAt, newView } from "./big-endian.ts";
+export { CHILD_COUNTER_MAX, counterOf } from "./child-counter.ts";
 export { clockEpoch } from "./clock-epoch.ts";
 export { CHANGES_OP, CHANGES_PROBE, FROM_NOW, syncAnswerOf, wakePathOf } from "./changes.ts";
 export { readChangesReply, readChangesRequest } from "./changes.ts";

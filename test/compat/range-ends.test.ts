@@ -5,8 +5,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { nullLogger } from "../../src/base/index.ts";
 import { verifyFolders } from "../../src/storage/index.ts";
-import { CHILD_COUNTER_MAX, TreeRecovery } from "../../src/tree/index.ts";
-import { decodeTxn, makeZxid } from "../../src/wire/index.ts";
+import { TreeRecovery } from "../../src/tree/index.ts";
+import { CHILD_COUNTER_MAX, decodeTxn, makeZxid } from "../../src/wire/index.ts";
 import { runDoctor } from "../integration/support/run-doctor.ts";
 import { writeBusyParent } from "../support/busy-parent.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
-import { counterOf } from "../../src/tree/index.ts";
+import { counterOf } from "../../src/wire/index.ts";
 import { DEADLINE_MS } from "../support/deadline.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CommandRun } from "./support/command-run.ts";

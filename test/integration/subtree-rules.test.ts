@@ -2,8 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { registerSubtree } from "../../src/cli/index.ts";
 import { ZkError, digestAcl, type EnsembleClient } from "../../src/client/index.ts";
-import { counterOf } from "../../src/tree/index.ts";
-import { Perms, openAcl } from "../../src/wire/index.ts";
+import { Perms, counterOf, openAcl } from "../../src/wire/index.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";

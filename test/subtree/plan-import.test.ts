@@ -3,8 +3,7 @@ import { SubtreeError, describeStep, formatEntry, targetRootOf } from "../../src
 import { batchSteps } from "../../src/subtree/plan-batches.ts";
 import { Identity } from "../../src/subtree/rules/index.ts";
 import type { ImportPlan, Subtree, SubtreeNode } from "../../src/subtree/index.ts";
-import { CHILD_COUNTER_MAX, counterOf } from "../../src/tree/index.ts";
-import { openAcl } from "../../src/wire/index.ts";
+import { CHILD_COUNTER_MAX, counterOf, openAcl } from "../../src/wire/index.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 import { planOf, type PresentNode } from "./plan-of.ts";
 

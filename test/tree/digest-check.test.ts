@@ -3,9 +3,10 @@
  * accepted from any snapshot on. Other differences are still found.
  */
 import { expect, test } from "vitest";
-import { CHILD_COUNTER_MAX, DIGEST_VERSION, DataTree, TreeRecovery } from "../../src/tree/index.ts";
+import { DIGEST_VERSION, DataTree, TreeRecovery } from "../../src/tree/index.ts";
 import { STAT_ROW_BYTES, StatRow } from "../../src/tree/nodes/stat-row.ts";
 import {
+  CHILD_COUNTER_MAX,
   JuteWriter,
   OpCode,
   SnapshotBodyDecoder,

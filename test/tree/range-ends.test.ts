@@ -1,8 +1,14 @@
 /** What is prepared and what is applied agree at the ends of the ranges of counters and versions. */
 import { expect, test } from "vitest";
-import { CHILD_COUNTER_MAX, counterOf } from "../../src/tree/index.ts";
 import { statOf } from "../../src/tree/nodes/znode.ts";
-import { CreateMode, ErrorCode, OpCode, openAcl } from "../../src/wire/index.ts";
+import {
+  CHILD_COUNTER_MAX,
+  CreateMode,
+  ErrorCode,
+  OpCode,
+  counterOf,
+  openAcl,
+} from "../../src/wire/index.ts";
 import { addBusyParent } from "../support/busy-parent.ts";
 import {
   LeaderRig,

@@ -8,14 +8,15 @@
  * - It leaves a mark: `/zookeeper` gets a new `mzxid`, which no client's write gives it in
  *   practice. Whoever reads a later snapshot sees by it which restore the history began with.
  */
-import { CHILD_COUNTER_MAX, type DataTree } from "../../tree/index.ts";
+import type { DataTree } from "../../tree/index.ts";
 import {
+  CHILD_COUNTER_MAX,
   MARK_PATH,
-  parentPath,
+  OpCode,
   decodeTxn,
   effectiveParts,
   openAcl,
-  OpCode,
+  parentPath,
   type Txn,
 } from "../../wire/index.ts";
 import { clearMembers, lastMtimeOf } from "../point-in-time/rebuilt-tree.ts";

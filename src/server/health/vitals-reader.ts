@@ -4,7 +4,7 @@ import { getHeapStatistics } from "node:v8";
 import { forEachInSteps, mapInSteps, nullLogger, sortInSteps } from "../../base/index.ts";
 import type { Clock, Steps, Summary } from "../../base/index.ts";
 import { LIMITS, type TenantShare, type TenantsAbove, type Vitals } from "../../health/index.ts";
-import { CHILD_COUNTER_MAX } from "../../tree/index.ts";
+import { CHILD_COUNTER_MAX } from "../../wire/index.ts";
 import { residentBytes } from "../host/index.ts";
 import type { FileDescriptors } from "../metrics/file-descriptors.ts";
 import { MachineProbe } from "../metrics/machine-probe.ts";

@@ -4,7 +4,7 @@
  * the replication of all others.
  */
 import { walkSubtree } from "../../client/walk-subtree.ts";
-import { counterOf } from "../../tree/index.ts";
+import { counterOf } from "../../wire/index.ts";
 import { checkResult, type Growth } from "../rules/index.ts";
 import { SubtreeError } from "../subtree-error.ts";
 import { pathAt } from "../subtree-format.ts";

@@ -5,8 +5,7 @@
  */
 import { ZkError, hasCode } from "../../client/index.ts";
 import { ReadBacklog } from "../../recipes/index.ts";
-import { counterOf } from "../../tree/index.ts";
-import { isSameAcl, openAcl } from "../../wire/index.ts";
+import { counterOf, isSameAcl, openAcl } from "../../wire/index.ts";
 import { AclReplaced, isInterim, type Target } from "../rules/index.ts";
 import { pathAt } from "../subtree-format.ts";
 import { parentSubpath } from "../subtree-table.ts";

@@ -3,7 +3,7 @@
  * each child that is never copied: an ephemeral, excluded or short-lived one.
  */
 import { ZkError, hasCode } from "../../client/index.ts";
-import { counterOf } from "../../tree/index.ts";
+import { counterOf } from "../../wire/index.ts";
 import { batchSteps } from "../plan-batches.ts";
 import type { ImportStep } from "../plan-steps.ts";
 import { hasNode } from "../read-subtree.ts";

@@ -2,7 +2,7 @@
  * The read-only copies that keep an interim ACL, because their children or counters are being
  * written. After a restart, the comparison finds them by that ACL.
  */
-import { counterOf } from "../../tree/index.ts";
+import { counterOf } from "../../wire/index.ts";
 import { FILL_PERMS, type Identity } from "../rules/index.ts";
 import type { SeenPair } from "./pair-reader.ts";
 

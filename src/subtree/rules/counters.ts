@@ -3,7 +3,7 @@
  * is created and deleted for each number to skip.
  */
 import type { TransactionOp } from "../../client/index.ts";
-import { CHILD_COUNTER_MAX } from "../../tree/index.ts";
+import { CHILD_COUNTER_MAX } from "../../wire/index.ts";
 import { SubtreeError } from "../subtree-error.ts";
 
 /** The most numbers to skip for one counter, by default. */

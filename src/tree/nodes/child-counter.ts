@@ -3,9 +3,7 @@
  * 32-bit integer that saturates at its maximum (ZooKeeper 3.9 `DataTree.createNode`). Only files of
  * ZooKeeper 3.5 and earlier have counters that wrapped to negative values.
  */
-import type { Stat } from "../../wire/index.ts";
-
-export const CHILD_COUNTER_MAX = 2 ** 31 - 1;
+import { CHILD_COUNTER_MAX } from "../../wire/index.ts";
 
 /** A tree lists its parents from this counter on, which is less than 1 % of the range. */
 const BUSY_FROM = 2 ** 24;
@@ -20,14 +18,6 @@ export interface BusyParent {
 /** Returns the counter after one more creation. */
 export function nextCounter(counter: number): number {
   return counter === CHILD_COUNTER_MAX ? counter : counter + 1;
-}
-
-/**
- * Returns the number that the next sequential child gets. Servers count the children that were ever
- * created. Clients see twice that number, minus the children that are there now.
- */
-export function counterOf({ cversion, numChildren }: Stat): number {
-  return (cversion + numChildren) >>> 1;
 }
 
 export function isCounterExhausted(counter: number): boolean {

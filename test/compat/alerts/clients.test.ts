@@ -2,8 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { CHILD_COUNTER_MAX } from "../../../src/tree/index.ts";
-import { makeZxid } from "../../../src/wire/index.ts";
+import { CHILD_COUNTER_MAX, makeZxid } from "../../../src/wire/index.ts";
 import { runDoctor } from "../../integration/support/run-doctor.ts";
 import { RawClient } from "../../integration/support/raw-client.ts";
 import { writeBusyParent } from "../../support/busy-parent.ts";

@@ -1,7 +1,8 @@
 /** Finds znodes whose sequence counter is approaching overflow. */
 import { formatCount } from "../../../base/index.ts";
 import { LIMITS } from "../../../health/index.ts";
-import { CHILD_COUNTER_MAX, type BusyParent } from "../../../tree/index.ts";
+import type { BusyParent } from "../../../tree/index.ts";
+import { CHILD_COUNTER_MAX } from "../../../wire/index.ts";
 import { asAlert, error, gap, given, warning, type Check, type Outcome } from "../check.ts";
 
 export const counters: Check = {

@@ -6,8 +6,8 @@
 import { formatCount } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
 import { walkSubtree } from "../../../client/walk-subtree.ts";
-import { counterOf, isBusyCounter, rankParents, type BusyParent } from "../../../tree/index.ts";
-import { joinPath } from "../../../wire/index.ts";
+import { isBusyCounter, rankParents, type BusyParent } from "../../../tree/index.ts";
+import { counterOf, joinPath } from "../../../wire/index.ts";
 import { UnavailableFact, type LargeNode, type TreeFacts } from "../facts.ts";
 import { FoundSystems } from "./found-systems.ts";
 import type { GatherOptions } from "./gather-options.ts";
