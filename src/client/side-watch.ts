@@ -16,6 +16,8 @@ const FLUSH_MS_MAX = 1000;
 
 /** It ends for good with its first failure, and its watcher then gets `watchLost`. */
 export class SideWatch {
+  readonly #owner: Caller;
+  readonly #credentialCount: number;
   readonly #caller: Caller;
   readonly #path: string;
   readonly #serverPath: string;
@@ -28,6 +30,8 @@ export class SideWatch {
     const stopListening = caller.events.onState((state) => {
       if (state !== "connected" && this.isSet) this.close();
     });
+    this.#owner = owner;
+    this.#credentialCount = owner.session.credentials.all.length;
     this.#caller = caller;
     this.#path = path;
     this.#serverPath = caller.chroot.toServer(path);
@@ -41,6 +45,11 @@ export class SideWatch {
 
   get isSet(): boolean {
     return this.#state === "set";
+  }
+
+  /** Whether the client has logged in since. Servers drop the events of unreadable nodes. */
+  get lacksCredentials(): boolean {
+    return this.#owner.session.credentials.all.length > this.#credentialCount;
   }
 
   /** Resolves when the events that the server has sent so far have arrived, or the watch ends. */

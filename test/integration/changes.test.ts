@@ -1,14 +1,13 @@
 /** `client.changes` on one server: what it yields, to whom, and from when on. */
 import { readdirSync } from "node:fs";
 import { Writable } from "node:stream";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { runChanges } from "../../src/cli/changes/run.ts";
 import { Perms, connect, digestAcl, openAcl } from "../../src/index.ts";
 import type { ChangeSet, ChangesOptions, EnsembleClient, ZkError } from "../../src/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { commandDeps } from "../cli/support/command-deps.ts";
+import { collectGarbage } from "../support/collect-garbage.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
@@ -273,11 +272,9 @@ test("readers that take nothing hold bounded memory, and miss nothing", async ()
   const loops = paths.map((path) => client.changes(path, { after }));
   for (const path of paths) await client.create(path);
   for (const loop of loops) await loop.next();
-  setFlagsFromString("--expose-gc");
-  const collect = runInNewContext("gc") as () => void;
   const buffersOf = (): number => {
-    collect();
-    collect();
+    collectGarbage();
+    collectGarbage();
     return process.memoryUsage().arrayBuffers;
   };
   const before = buffersOf();

@@ -1,17 +1,15 @@
 /**
- * Learns the names of new items without a listing, from a recursive watch. That takes an extra
- * session, so it exists only while it saves listings. Events may be late or missing: a `Listing`
- * knows which numbers it needs, and without one of them the queue is listed again.
+ * Learns the names of new items without a listing, from a recursive watch. Events may be late or
+ * missing: a `Listing` knows which numbers it needs, and without one of them the queue is listed
+ * again.
  */
-import type { SideWatch, WatchEvent, Watcher } from "../../client/index.ts";
+import type { WatchEvent, Watcher } from "../../client/index.ts";
 import { baseName, parentPath } from "../../wire/index.ts";
-import { POLL_INTERVAL_MS } from "../wake-up.ts";
 import type { Listing } from "./listing.ts";
+import { OnDemandWatch } from "./on-demand-watch.ts";
 import type { QueueContext } from "./queue-item.ts";
 import { sequenceNumberOf } from "./queue-layouts.ts";
 
-/** An unused watch ends after this time, and one that has failed may then be set again. */
-const IDLE_MS = 2 * POLL_INTERVAL_MS;
 /** More names are dropped. */
 const NAMES_MAX = 10_000;
 
@@ -20,17 +18,17 @@ export class Arrivals {
   /** By sequence number. */
   readonly #names = new Map<number, string>();
   readonly #sleepers = new Set<Watcher>();
-  #watch: SideWatch | null = null;
-  #idleTimer: NodeJS.Timeout | null = null;
+  readonly #watch: OnDemandWatch;
 
   constructor(place: QueueContext) {
     this.#place = place;
+    this.#watch = new OnDemandWatch(place.client, place.items, this.#onEvent);
   }
 
   /** Adds the missing items to a listing. Returns false if some of their names are unknown. */
   async complete(listing: Listing): Promise<boolean> {
     if (this.#fill(listing)) return true;
-    await this.#use()?.flush();
+    await this.#watch.use()?.flush();
     return this.#fill(listing);
   }
 
@@ -38,7 +36,7 @@ export class Arrivals {
    * Calls `wake` once, when an item may have arrived. Returns false if there is no watch.
    */
   subscribe(wake: Watcher): boolean {
-    if (this.#use() === null) return false;
+    if (this.#watch.use() === null) return false;
     this.#sleepers.add(wake);
     return true;
   }
@@ -52,25 +50,13 @@ export class Arrivals {
     this.#names.clear();
   }
 
-  /** Returns the watch if it is set, and otherwise sets it at the second call within `IDLE_MS`. */
-  #use(): SideWatch | null {
-    const { client, items } = this.#place;
-    if (this.#watch?.isSet === true) {
-      this.#idleTimer?.refresh();
-      return this.#watch;
-    }
-    if (this.#idleTimer === null) this.#idleTimer = setTimeout(this.#stop, IDLE_MS).unref();
-    else this.#watch ??= client.watchAside(items, this.#onEvent);
-    return null;
-  }
-
   #fill(listing: Listing): boolean {
     for (let number = listing.missingNumber; number !== null; number = listing.missingNumber) {
       const name = this.#names.get(number);
       if (name === undefined) return false;
       this.#names.delete(number);
       listing.add(name);
-      this.#idleTimer?.refresh();
+      this.#watch.keep();
     }
     return true;
   }
@@ -90,11 +76,5 @@ export class Arrivals {
     }
     for (const wake of this.#sleepers) wake(event);
     this.#sleepers.clear();
-  };
-
-  readonly #stop = (): void => {
-    this.#watch?.close();
-    this.#watch = null;
-    this.#idleTimer = null;
   };
 }

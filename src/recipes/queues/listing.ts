@@ -5,7 +5,7 @@
  * deletions, and its `numChildren` is their difference. The creations before an item are also its
  * sequence number.
  */
-import type { Stat } from "../../wire/index.ts";
+import { CHILD_COUNTER_MAX, counterOf, type Stat } from "../../wire/index.ts";
 import { SortedList } from "./sorted-list.ts";
 
 interface Entry {
@@ -64,9 +64,11 @@ export class Listing {
     return this.#entries.has(name);
   }
 
-  /** Returns false if the stat or the clock contradicts the listing, which is useless then. */
+  /** Returns false if the stat or the clock cannot confirm the listing, which is useless then. */
   observe(parent: Stat): boolean {
     this.#observed = changesOf(parent);
+    // A creation is no longer counted then, and a deletion would hide it.
+    if (this.#observed.creations === CHILD_COUNTER_MAX) return false;
     const isLater = this.#observed.creations >= this.#known.creations && this.staleCount >= 0;
     return parent.czxid === this.#czxid && isLater && Date.now() >= this.#nowMs;
   }
@@ -116,10 +118,9 @@ interface Changes {
   deletions: number;
 }
 
-function changesOf({ cversion, numChildren }: Stat): Changes {
-  // The unsigned shift also undoes an overflow of `cversion`.
-  const creations = (cversion + numChildren) >>> 1;
-  return { creations, deletions: creations - numChildren };
+function changesOf(parent: Stat): Changes {
+  const creations = counterOf(parent);
+  return { creations, deletions: creations - parent.numChildren };
 }
 
 function byName(one: Entry, other: Entry): number {

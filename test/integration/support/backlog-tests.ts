@@ -6,6 +6,7 @@ import type { PutOptions, QueueItem, QueueOptions, WatchEvent } from "../../../s
 import { POLL_INTERVAL_MS } from "../../../src/recipes/wake-up.ts";
 import { CountingTransport } from "../../support/clients/counting-transport.ts";
 import { fillQueue } from "../../support/clients/fill-queue.ts";
+import { collectGarbage } from "../../support/collect-garbage.ts";
 import { eventually } from "../../support/eventually.ts";
 import { Cable } from "./cable.ts";
 
@@ -257,6 +258,54 @@ export function testBacklogs(servers: () => string, long: number): void {
     own.cable.plugIn();
     expect(await taking).toBe("missed");
     await urgent();
+  });
+
+  test("the extra session has the client's chroot, and ends with the client", async () => {
+    const options = { layout: "kazoo", ...PRIORITY } as const;
+    const { other, path } = await open(KEPT, options);
+    const own = await openSide(servers() + path, "/", options);
+    await untilUnlisted(own, KEPT, async () => {
+      await other.queue.put("urgent", { priority: 0 });
+      expect(await finishOne(own)).toBe("urgent");
+    });
+    expect(own.traffic.open.size).toBe(2);
+    await own.client.close();
+    await eventually("no connection is left", () => own.traffic.open.size === 0);
+  });
+
+  test("the extra session follows a late login", async () => {
+    const { own, other, urgent } = await openFollowed();
+    await untilUnlisted(own, KEPT, urgent);
+    expect(own.traffic.connections).toBe(2);
+    for (const { client } of [own, other]) await client.addAuth("digest", "late:password");
+    const acl = [{ perms: Perms.all, id: { scheme: "auth", id: "" } }];
+    const secret = async (): Promise<void> => {
+      await other.client.multi([{ ...(await other.queue.putOp("secret", { priority: -1 })), acl }]);
+      expect(await finishOne(own)).toBe("secret");
+    };
+    await untilUnlisted(own, KEPT, secret);
+    expect(own.traffic.open.size).toBe(2);
+  });
+
+  test("a dropped Queue is freed at once, while one in use keeps its watch", async () => {
+    const { own, other, path, urgent } = await openFollowed();
+    const useOnce = async (): Promise<WeakRef<Queue>> => {
+      const side = { ...own, queue: new Queue(own.client, path, PRIORITY) };
+      await untilUnlisted(side, KEPT, async () => {
+        await other.queue.put("urgent", { priority: -1 });
+        await finishOne(side);
+      });
+      return new WeakRef(side.queue);
+    };
+    const dropped = await useOnce();
+    await untilUnlisted(own, KEPT, urgent);
+    const isFreed = (): boolean => {
+      collectGarbage();
+      return dropped.deref() === undefined;
+    };
+    // The end of the idle watch would free it too.
+    await eventually("it is freed", isFreed, POLL_INTERVAL_MS);
+    expect((await costOf(own, 5, urgent)).bytes).toBeLessThan(3500);
   });
 
   test("the application's watches of the queue's path stay as they are", async () => {

@@ -1,13 +1,10 @@
 /** What a connection keeps between its requests. */
 import { setImmediate as turn } from "node:timers/promises";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
+import { collectGarbage } from "../../support/collect-garbage.ts";
 import { ScriptedServer } from "../requests/scripted-server.ts";
 
 test("an idle connection does not keep the memory of its last request", async () => {
-  setFlagsFromString("--expose-gc");
-  const collect = runInNewContext("gc") as () => void;
   const client = new ScriptedServer().clientWithSession();
   const ping = (): WeakRef<ArrayBuffer> => {
     const sharedBlock = new ArrayBuffer(1024);
@@ -19,7 +16,7 @@ test("an idle connection does not keep the memory of its last request", async ()
   const block = ping();
   const isFreed = async (): Promise<boolean> => {
     await turn();
-    collect();
+    collectGarbage();
     return block.deref() === undefined;
   };
   await expect.poll(isFreed).toBe(true);

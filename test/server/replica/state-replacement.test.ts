@@ -1,12 +1,11 @@
 /** Tests of a server's state when the leader's snapshot breaks off. */
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { expect, test, vi } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
 import { SnapshotWriter } from "../../../src/server/replica/snapshot-writer.ts";
 import { StateReplacement } from "../../../src/server/replica/state-replacement.ts";
 import { TreeRecovery } from "../../../src/tree/tree-recovery.ts";
 import { openStorage } from "../../storage/support/storage-world.ts";
+import { collectGarbage } from "../../support/collect-garbage.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 
 const ignore = (): void => undefined;
@@ -45,8 +44,7 @@ async function giveUp(isStopped: boolean): Promise<{ lastZxid: bigint; trees: nu
   const recover = storage.recover.bind(storage);
   vi.spyOn(storage, "recover").mockImplementation(async (...args) => {
     await new Promise(setImmediate);
-    setFlagsFromString("--expose-gc");
-    runInNewContext("gc()");
+    collectGarbage();
     expect(partialTree.deref() === undefined, "the partial tree is gone").toBe(true);
     return recover(...args);
   });

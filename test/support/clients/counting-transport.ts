@@ -6,6 +6,7 @@ export class CountingTransport implements Transport {
   connections = 0;
   requests = 0;
   receivedBytes = 0;
+  readonly open = new Set<TransportConnection>();
   readonly #inner: Transport;
 
   constructor(inner: Transport = nodeTransport) {
@@ -20,11 +21,20 @@ export class CountingTransport implements Transport {
         this.receivedBytes += chunk.length;
         handlers.received(chunk);
       },
+      closed: (cause) => {
+        this.open.delete(connection);
+        handlers.closed(cause);
+      },
     });
+    this.open.add(connection);
     const send = (bytes: Buffer): void => {
       for (let at = 0; at < bytes.length; at += 4 + bytes.readUInt32BE(at)) this.requests += 1;
       connection.send(bytes);
     };
-    return { send, close: () => connection.close() };
+    const close = (): void => {
+      this.open.delete(connection);
+      connection.close();
+    };
+    return { send, close };
   }
 }
