@@ -247,6 +247,7 @@ describe("Flags that may hide a security setting", () => {
     [`-d${LOGIN}`, "word 1 is none"],
     ["-Dzookeeper.ssl.keyStore.password=open sesame", "word 2 is none"],
     ["@/absent", "'/absent' to exist"],
+    ["-Dzookeeper.ssl.keyStore.password=a @b", "the file of flags after '@' to exist"],
   ])("stop a server if Java would not start with them: %j", (JVMFLAGS, text) => {
     const start = () => load({ JVMFLAGS }, {}, "", true);
     expect(start).toThrow(new RegExp(`^JVMFLAGS: expected (?!.*sesame).*${text}$`, "u"));

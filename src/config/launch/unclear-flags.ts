@@ -61,7 +61,9 @@ function findComputed(words: readonly string[]): string | null {
 
 function findAbsentFile(words: readonly string[]): string | null {
   const file = words.map(flagFileOf).find((path) => path !== undefined);
-  return file === undefined ? null : `the file of flags '${file}' to exist`;
+  if (file === undefined) return null;
+  // Any other word may be the rest of a password that has a space.
+  return `the file of flags ${file.startsWith("/") ? `'${file}'` : "after '@'"} to exist`;
 }
 
 /** Java would not start with a word that is no flag, such as one in quotes. */
