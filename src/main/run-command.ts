@@ -53,7 +53,7 @@ let commandName = "";
 let isServing = false;
 let exitCode = 0;
 const again = { isWanted: false };
-const started = Promise.withResolvers<{ reload(): unknown }>();
+const started = Promise.withResolvers<{ prepareAndReload(): Promise<unknown> }>();
 
 async function main(pipes: SharedPipes): Promise<void> {
   hideExperimentalWarnings();
@@ -128,7 +128,7 @@ function shortenClientWarnings(): void {
 
 /** Waits for a server that is still starting. The server itself logs a failure. */
 function reload(): void {
-  started.promise.then((server) => server.reload()).catch(() => undefined);
+  started.promise.then((server) => server.prepareAndReload()).catch(() => undefined);
 }
 
 async function createLogger({ file, level }: Omit<LoggerOptions, "isTerminal">): Promise<Logger> {

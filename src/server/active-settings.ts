@@ -38,6 +38,7 @@ export class ActiveSettings {
   readonly sessionKeys: SessionKeys;
   readonly #config: ServerConfig;
   readonly #read: () => ServerConfig;
+  #prepare: (() => Promise<void>) | undefined;
   readonly #logger: Logger;
   readonly #tls: ServerTls | undefined;
   readonly #settings: Map<string, string>;
@@ -88,6 +89,18 @@ export class ActiveSettings {
     this.#rereadKeys = reread;
   }
 
+  /** Sets what `prepareAndReload` waits for. See `StartServerOptions.prepareReload`. */
+  attachPreparation(prepare: (() => Promise<void>) | undefined): void {
+    this.#prepare = prepare;
+  }
+
+  /** Like `reload`, with all that has to be found out first. The server serves meanwhile. */
+  async prepareAndReload(): Promise<Reloaded> {
+    const beganMs = performance.now();
+    await this.#prepare?.();
+    return this.reload(beganMs);
+  }
+
   /** Adds a listener for each reload that has found a change. */
   onChange(listener: (reloaded: Reloaded) => void): void {
     this.#listeners.push(listener);
@@ -98,8 +111,8 @@ export class ActiveSettings {
    *
    * @throws ConfigError when the files cannot be used; in this case nothing changes.
    */
-  reload(): Reloaded {
-    this.loadedMs = performance.now();
+  reload(beganMs = performance.now()): Reloaded {
+    this.loadedMs = beganMs;
     this.revocations = [];
     try {
       const reloaded = this.#reload();

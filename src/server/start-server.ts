@@ -69,6 +69,8 @@ export interface StartServerOptions {
   readonly stopwatch?: (() => number) | undefined;
   /** Reads the configuration again. @default loads the file that it came from */
   readonly readConfig?: (() => ServerConfig) | undefined;
+  /** Does what `readConfig` would block for. A failure is thrown by that. @default nothing */
+  readonly prepareReload?: (() => Promise<void>) | undefined;
   /** Returns what `member_state` reports of restored data on the volume. @default nothing */
   readonly stagedRestore?: (() => StagedRestore | null) | undefined;
 }
@@ -86,6 +88,8 @@ export interface RunningServer {
    * @throws ConfigError when the files cannot be used; then nothing changes.
    */
   reload(): Reloaded;
+  /** Like `reload`, after `prepareReload`. */
+  prepareAndReload(): Promise<Reloaded>;
   /** Sets the servers that may catch up before they are members, each from its listed address. */
   expect(lines: readonly ServerSpec[]): void;
   /** Returns a few lines for people: the server's role, load and connections. */
@@ -119,6 +123,7 @@ export async function startServer(options: StartServerOptions): Promise<RunningS
   const tls = new ServerTls(config, clock, logger);
   const gate = new PeerGate(tls);
   const settings = new ActiveSettings(config, readConfig, logger, tls);
+  settings.attachPreparation(options.prepareReload);
   const facts = new ServerFacts({ config, settings, sid, clock, tls, gate });
   const traceMask = new TraceMask();
   const readiness = new Readiness();
@@ -295,10 +300,11 @@ function portsOf(
 
 function controlsOf(
   context: MemberContext,
-): Pick<RunningServer, "reload" | "describe" | "dataBytesMax" | "endSession"> {
+): Pick<RunningServer, "reload" | "prepareAndReload" | "describe" | "dataBytesMax" | "endSession"> {
   const { facts } = context;
   return {
     reload: () => facts.settings.reload(),
+    prepareAndReload: () => facts.settings.prepareAndReload(),
     describe: () => describeServer(facts),
     dataBytesMax: () => dataBytesMaxOf(context),
     async endSession(id) {

@@ -396,10 +396,10 @@ test("an id that the server wrote can be corrected until it was used", async () 
   await expect(prepare({ ZOO_SERVERS: THREE, ZOO_MY_ID: "3" })).rejects.toThrow("expected 2");
 });
 
-test("'ensemble server' names the variables of images", () => {
+test("'ensemble server' names the variables of images", async () => {
   const { root } = container({ "zoo.cfg": "dataDir=ROOT\nclientPort=2181" });
   const env = { ZOO_MY_ID: "2", ZOOKEEPER_TICK_TIME: "1", ZOO_PORT: "tcp://10.0.0.1:2181" };
-  const config = launchedLoader(join(root, "zoo.cfg"), { env })();
+  const config = (await launchedLoader(join(root, "zoo.cfg"), { env })).readConfig();
   expect(config.warnings.map(({ message }) => message)).toContainEqual(
     expect.stringMatching(/^ZOOKEEPER_TICK_TIME, ZOO_MY_ID: no effect/u),
   );

@@ -1,5 +1,5 @@
 /** What a server finds at its start and at a reload, when `zkServer.sh` has started it. */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { launchedLoader } from "../../src/cli/server/load-launched.ts";
@@ -23,8 +23,10 @@ async function launch(files: Texts, variables: Texts = {}) {
   });
   const file = join(home, "etc/zoo.cfg");
   const { env } = await recordLaunch(home, ["restart", file], { env: variables });
-  const load = launchedLoader(file, { env });
-  return { home, env, load, superUser: () => load().settings.get("superUser") };
+  const loader = await launchedLoader(file, { env });
+  const reload = () => loader.prepareReload().then(loader.readConfig);
+  const superUser = async () => (await reload()).settings.get("superUser");
+  return { home, env, loader, reload, superUser };
 }
 
 test.each([
@@ -36,17 +38,17 @@ test.each([
 ])("a reload finds what a restart would: %s", async (script) => {
   const variables = { GIVEN: "name", "not.a.name": "'\n" };
   const { home, superUser } = await launch({ "conf/java.env": script, name: "old" }, variables);
-  expect([superUser(), superUser()]).toEqual(["old", "old"]);
+  expect([await superUser(), await superUser()]).toEqual(["old", "old"]);
   writeFiles(home, { name: "new" });
-  expect(superUser()).toBe("new");
+  expect(await superUser()).toBe("new");
 });
 
 test("a flag that a script exported ends with its line, and the caller's returns", async () => {
   const files = { "conf/java.env": `export JVMFLAGS=${user("script")}` };
   const { home, superUser } = await launch(files, { JVMFLAGS: user("caller") });
-  expect(superUser()).toBe("script");
+  expect(await superUser()).toBe("script");
   writeFiles(home, { "conf/java.env": "" });
-  expect(superUser()).toBe("caller");
+  expect(await superUser()).toBe("caller");
 });
 
 test("~/.bashrc cannot replace the flags of a caller that came through ssh", async () => {
@@ -54,13 +56,13 @@ test("~/.bashrc cannot replace the flags of a caller that came through ssh", asy
   writeFiles(HOME, { ".bashrc": "export JVMFLAGS=-Xmx1g" });
   const { env, home } = await launch({}, { JVMFLAGS: user("caller") });
   const throughSsh = { ...env, HOME, SSH_CLIENT: "127.0.0.1 50000 22", SHLVL: "0" };
-  const { settings } = launchedLoader(join(home, "etc/zoo.cfg"), { env: throughSsh })();
-  expect(settings.get("superUser")).toBe("caller");
+  const { readConfig } = await launchedLoader(join(home, "etc/zoo.cfg"), { env: throughSsh });
+  expect(readConfig().settings.get("superUser")).toBe("caller");
 });
 
 test("a caller's setting that a script drops is named", async () => {
-  const { load } = await launch({ "conf/java.env": "JVMFLAGS=-Xmx1g" }, { JVMFLAGS: user("me") });
-  const told = load().warnings.map(({ message }) => message);
+  const { reload } = await launch({ "conf/java.env": "JVMFLAGS=-Xmx1g" }, { JVMFLAGS: user("me") });
+  const told = (await reload()).warnings.map(({ message }) => message);
   expect(told.join()).toMatch(/superUser: has no effect: \S+java\.env replaces that variable/u);
 });
 
@@ -68,35 +70,53 @@ test.each(["", "export "])("/etc/default/ensemble wins over '%sJVMFLAGS='", asyn
   const { env } = await launch({ "conf/java.env": `${start}JVMFLAGS=${user("script")}` });
   const readFile = (path: string): string | null =>
     path === "/etc/default/ensemble" ? `SERVER_JVMFLAGS=${user("unit")}` : null;
-  const launcher = runLauncherScripts(env, 60_000);
+  const launcher = await runLauncherScripts(env, 60_000);
   const { properties } = readLaunch("/etc/zookeeper/zoo.cfg", env, [], { readFile, launcher });
   expect(properties).toMatchObject([{ key: "zookeeper.superUser", value: "unit" }]);
 });
 
 test("a script beside the file still applies, below the launcher's", async () => {
-  const { load } = await launch({
+  const { reload } = await launch({
     "etc/java.env": `JVMFLAGS="${user("me")} -Dzookeeper.snapCount=5"`,
     "conf/java.env": "JVMFLAGS=-Dzookeeper.snapCount=7",
   });
-  expect([load().settings.get("superUser"), load().snapCount]).toEqual(["me", 7]);
+  expect([(await reload()).settings.get("superUser"), (await reload()).snapCount]).toEqual([
+    "me",
+    7,
+  ]);
 });
 
 test("a security flag in zkEnv.sh, which only ZooKeeper runs, stops the server", async () => {
-  const { home, load } = await launch({ "bin/zkEnv.sh": `# ${user("me")}\nA=-Dlog.dir=/a` });
-  expect(load().settings.has("superUser")).toBe(false);
+  const { home, reload } = await launch({ "bin/zkEnv.sh": `# ${user("me")}\nA=-Dlog.dir=/a` });
+  expect((await reload()).settings.has("superUser")).toBe(false);
   writeFiles(home, { "bin/zkEnv.sh": `export SERVER_JVMFLAGS="${user("me")}"` });
-  expect(load).toThrow(/zkEnv\.sh: .*superUser: expected .*runs java\.env, but not this/u);
+  await expect(reload).rejects.toThrow(
+    /zkEnv\.sh: .*superUser: expected .*runs java\.env, but not this/u,
+  );
 });
 
 test("a reload fails if a script exits, hangs or cannot be read", async () => {
-  const { home, load } = await launch({});
+  const { home, reload } = await launch({});
   const script = join(home, "conf/java.env");
-  expect(load().clientPort).toBe(2181);
+  expect((await reload()).clientPort).toBe(2181);
   writeFileSync(script, "exit 0");
-  expect(load).toThrow("one of them exits");
+  await expect(reload).rejects.toThrow("one of them exits");
   writeFileSync(script, "while :; do sleep 0.1; done");
-  expect(load).toThrow("to finish within 2000 ms");
+  await expect(reload).rejects.toThrow("to finish within 4000 ms");
   rmSync(script);
   mkdirSync(script);
-  expect(load).toThrow(`${script}: expected a file that can be read`);
+  await expect(reload).rejects.toThrow(`${script}: expected a file that can be read`);
+});
+
+test("a reload does not block while a script runs, and the last run counts", async () => {
+  const { home, loader } = await launch({});
+  // This script waits for a file that only this thread can write.
+  const script = `echo >>runs; until [ -f go ]; do sleep 0.02; done; JVMFLAGS=${user("$(wc -l <runs)")}`;
+  writeFiles(home, { "conf/java.env": script });
+  const reloads = [loader.prepareReload(), loader.prepareReload()];
+  await expect.poll(() => existsSync(join(home, "runs")), { timeout: 10_000 }).toBe(true);
+  expect(loader.readConfig().settings.has("superUser")).toBe(false);
+  writeFiles(home, { go: "" });
+  await Promise.all(reloads);
+  expect(loader.readConfig().settings.get("superUser")).toBe("2");
 });

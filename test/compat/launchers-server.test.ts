@@ -104,7 +104,8 @@ await describeWithPeers("zkServer.sh beside ZooKeeper's", installers, () => {
     const flags = apache.args.slice(0, -2);
     const running = propertiesOfProcess({ flags, env: apache.env, folder: home });
     expect(running.get("zookeeper.superUser")).toBe("right");
-    expect(compareProperties(launchedLoader(file, { env: ours.env })(), running)).toEqual([]);
+    const { readConfig } = await launchedLoader(file, { env: ours.env });
+    expect(compareProperties(readConfig(), running)).toEqual([]);
   });
 
   test("prints the same, exits with the same codes, and requires the same login", async () => {

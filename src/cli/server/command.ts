@@ -57,8 +57,8 @@ export function registerServer(program: Command, deps: ServerDeps): void {
 }
 
 async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Promise<void> {
-  const readConfig = launchedLoader(file, { env: deps.env, D: flags.D });
-  const config = readConfig();
+  const loader = await launchedLoader(file, { env: deps.env, D: flags.D });
+  const config = loader.readConfig();
   if (flags.check === true) {
     for (const { message } of config.warnings) deps.print(`warning: ${message}`);
     for (const warning of await deps.checkEnvironment(config)) deps.print(`warning: ${warning}`);
@@ -76,7 +76,7 @@ async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Pr
   }
   const stopWanted = whenStopRequested(flags, deps);
   const logger = await deps.createLogger({ file: flags.logFile ?? null, level: flags.logLevel });
-  await serve({ config, logger, stopWanted, readConfig }, deps);
+  await serve({ config, logger, stopWanted, ...loader }, deps);
 }
 
 /** Only warns: a hostname, such as a pod's, may become resolvable after startup. */

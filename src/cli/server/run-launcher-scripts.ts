@@ -18,6 +18,8 @@ const PRINT_VARIABLES = `(
 
 /** Not in a function, where `declare` would make a variable local. */
 const STEPS = [
+  // A daemon that a script starts would otherwise keep these open.
+  "exec </dev/null 2>/dev/null",
   PRINT_VARIABLES,
   ...ENV_SCRIPTS.flatMap((name) => [
     `[[ ! -f $ZOOCFGDIR/${name} ]] || . "$ZOOCFGDIR/${name}" >/dev/null`,
@@ -32,10 +34,10 @@ const BASH_VARIABLE = /^(?:BASH|_$)/u;
  *
  * @throws ConfigError if the scripts do not run to their end in time.
  */
-export function runLauncherScripts(
+export async function runLauncherScripts(
   env: Environment,
   timeoutMs: number,
-): LauncherResult | undefined {
+): Promise<LauncherResult | undefined> {
   const {
     ENSEMBLE_LAUNCHER: launcher,
     ENSEMBLE_LAUNCHER_SHELL: shell = "bash",
@@ -47,7 +49,7 @@ export function runLauncherScripts(
   const code = ['eval "$ENSEMBLE_LAUNCHER_SETUP"', "unset ENSEMBLE_LAUNCHER_SETUP", ...STEPS];
   // Below sshd, `bash -c` would first run ~/.bashrc, which the launcher does not.
   const words = [shell, "--norc", "-c", code.join("\n"), launcher];
-  const { output, failure } = readProgramOutput(words, {
+  const { output, failure } = await readProgramOutput(words, {
     env: { ...rest, ENSEMBLE_LAUNCHER_SETUP: setup },
     timeoutMs,
   });

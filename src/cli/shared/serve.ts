@@ -36,6 +36,7 @@ export interface ServeDeps {
     readonly config: ServerConfig;
     readonly logger: Logger;
     readonly readConfig: () => ServerConfig;
+    readonly prepareReload?: (() => Promise<void>) | undefined;
     readonly stagedRestore?: (() => StagedRestore | null) | undefined;
   }) => Promise<RunningServer>;
   /** Creates a logger that writes to a file, or to standard error when `file` is null. */
@@ -101,6 +102,8 @@ export interface Service {
   readonly stagedRestore?: () => StagedRestore | null;
   /** Reads the configuration again. @throws ConfigError */
   readonly readConfig: () => ServerConfig;
+  /** Does what `readConfig` would block for, before each reload. @default nothing */
+  readonly prepareReload?: () => Promise<void>;
   /** Whether the warnings of `config` are logged already. @default false */
   readonly hasWarned?: boolean;
   /** Starts a companion of the running server. It is closed before the server stops. */
@@ -109,13 +112,13 @@ export interface Service {
 
 /** Runs a server until it is asked to stop; rejects when it cannot continue. */
 export async function serve(service: Service, { startServer }: ServeDeps): Promise<void> {
-  const { config, stopWanted, readConfig, stagedRestore, accompany } = service;
+  const { config, stopWanted, readConfig, prepareReload, stagedRestore, accompany } = service;
   const id = config.myId === null ? {} : { server: String(config.myId) };
   const logger = service.logger.child(id);
   for (const { code, message: warning } of service.hasWarned === true ? [] : config.warnings) {
     service.logger.warn("Configuration", { warning, code });
   }
-  const server = await startServer({ config, logger, readConfig, stagedRestore });
+  const server = await startServer({ config, logger, readConfig, prepareReload, stagedRestore });
   const companion = accompany?.(server, logger);
   const how = await Promise.race([stopWanted, server.done]).finally(() => companion?.close());
   await Promise.all([server.stop(how ?? {}), server.done]);

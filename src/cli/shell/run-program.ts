@@ -1,5 +1,5 @@
 /** Runs another program: an editor, the command of `watch`, or the scripts of `zkServer.sh`. */
-import { spawn, spawnSync, type SpawnOptions } from "node:child_process";
+import { execFile, spawn, type SpawnOptions } from "node:child_process";
 import { errnoOf, EnsembleError } from "../../base/index.ts";
 
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
@@ -28,19 +28,20 @@ export async function runProgram(
   }
 }
 
-/** Blocks until a program ends. Returns its standard output, and the system's error if any. */
+/** Returns the standard output of a program, and the system's error if any. */
 export function readProgramOutput(
   [file = "", ...args]: readonly string[],
   { env, timeoutMs }: { readonly env: SpawnOptions["env"]; readonly timeoutMs: number },
-): { readonly output: string; readonly failure: string | null } {
-  const { error, stdout } = spawnSync(file, args, {
-    env,
+): Promise<{ readonly output: string; readonly failure: string | null }> {
+  const limits = {
     timeout: timeoutMs,
     killSignal: "SIGKILL",
-    stdio: ["ignore", "pipe", "ignore"],
-    encoding: "utf8",
     maxBuffer: OUTPUT_BYTES_MAX,
+  } as const;
+  return new Promise((resolve) => {
+    execFile(file, args, { env, ...limits }, (error, output) => {
+      const code = error?.killed === true ? "ETIMEDOUT" : error?.code;
+      resolve({ output, failure: typeof code === "string" ? code : null });
+    });
   });
-  if (error === undefined) return { output: stdout, failure: null };
-  return { output: "", failure: errnoOf(error) ?? error.message };
 }

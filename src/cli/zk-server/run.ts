@@ -67,8 +67,8 @@ export async function runAction(
   };
   // A restart must not stop a server that cannot start again.
   const isServer = action === "start" || action === "restart";
-  const load = launchedLoader(file, { env: deps.env, isServer });
-  const config = loadOr(load, ifInvalid, deps.stderr);
+  const { readConfig } = await launchedLoader(file, { env: deps.env, isServer });
+  const config = loadOr(readConfig, ifInvalid, deps.stderr);
   const { pidFile = join(config.dataDir, "zookeeper_server.pid"), logDir = config.dataDir } = flags;
   const context = { ...deps, config, pidFile, logDir };
   const steps = { status: [status], start: [start], stop: [stop], restart: [stop, start] }[action];
@@ -81,12 +81,12 @@ export async function runAction(
 
 async function startForeground(file: string, deps: ZkServerDeps): Promise<void> {
   const stopWanted = whenStopRequested({ logLevel: "info" }, deps);
-  const readConfig = launchedLoader(file, deps);
-  const config = readConfig();
+  const loader = await launchedLoader(file, deps);
+  const config = loader.readConfig();
   const other = await describeRunning(config);
   if (other !== null) throw new EnsembleError("refused", `Cannot start: ${other}`);
   const logger = await deps.createLogger({ file: null, level: "info" });
-  await serve({ config, logger, stopWanted, readConfig }, deps);
+  await serve({ config, logger, stopWanted, ...loader }, deps);
 }
 
 async function status({ config, stdout }: Context): Promise<boolean> {

@@ -49,9 +49,9 @@ function describe(key: string, settings: ActiveSettings, rights: CallerRights) {
   };
 }
 
-function reload({ facts }: CommandContext): CommandResult<"reload"> {
+async function reload({ facts }: CommandContext): Promise<CommandResult<"reload">> {
   try {
-    const { applied, awaitingRestart } = facts.settings.reload();
+    const { applied, awaitingRestart } = await facts.settings.prepareAndReload();
     const revokes = facts.settings.revocations.map(({ name }) => name);
     const data = { applied, awaiting_restart: awaitingRestart };
     return { data: revokes.length === 0 ? data : { ...data, revokes } };
