@@ -10,6 +10,7 @@ import { createLogger, format, transports } from "winston";
 import type { Logger as WinstonLogger, LoggerOptions as WinstonOptions } from "winston";
 import { hideSecrets, messageOf, type LogFields, type Logger } from "../../base/index.ts";
 import { RotatingFile } from "../files/rotating-file.ts";
+import { StreamLog } from "./stream-log.ts";
 
 /** The destination and level of the log. */
 export interface LoggerOptions {
@@ -29,7 +30,6 @@ export interface ClosableLogger extends Logger {
 
 const ROTATION = { fileBytesMax: 20 * 1024 * 1024, oldFilesMax: 4 };
 const CLOSE_MS_MAX = 2000;
-const LEVELS = ["error", "warn", "info", "debug"];
 
 export function createWinstonLogger(options: LoggerOptions): ClosableLogger {
   const { file, level, isTerminal } = options;
@@ -42,7 +42,7 @@ export function createWinstonLogger(options: LoggerOptions): ClosableLogger {
   const winston = createLogger({
     level,
     format: file === null && isTerminal ? humanFormat() : jsonFormat(),
-    transports: sink === null ? terminalTransport() : fileTransport(sink),
+    transports: transportTo(sink ?? new StreamLog(process.stderr)),
   });
   winston.on("error", (error) => report("cannot be written", { error }));
   const finish = async (): Promise<void> => {
@@ -55,11 +55,7 @@ export function createWinstonLogger(options: LoggerOptions): ClosableLogger {
 
 /* eslint-disable @typescript-eslint/no-unsafe-class-instance-assignment -- winston declares what
    its constructors create as interfaces, not as the class that it asks for */
-function terminalTransport(): NonNullable<WinstonOptions["transports"]> {
-  return new transports.Console({ stderrLevels: LEVELS });
-}
-
-function fileTransport(sink: RotatingFile): NonNullable<WinstonOptions["transports"]> {
+function transportTo(sink: RotatingFile | StreamLog): NonNullable<WinstonOptions["transports"]> {
   const write = (line: string, _encoding: string, done: () => void): void => {
     sink.write(line);
     done();
