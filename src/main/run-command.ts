@@ -21,7 +21,7 @@ import {
   findInheritedDescriptors,
   hideExperimentalWarnings,
   onStopSignal,
-  releaseTerminal,
+  releaseStreams,
   StandardStreams,
   tuneEngine,
 } from "../system/process/index.ts";
@@ -191,6 +191,7 @@ export async function runCommand(pipes: SharedPipes): Promise<never> {
     const { execPath, execArgv, argv, env } = process;
     process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)], env);
   }
-  releaseTerminal();
+  // The earlier listener of `sharePipes` needs the descriptors.
+  process.once("exit", releaseStreams);
   process.exit(exitCode);
 }

@@ -2,7 +2,7 @@
  * The process that `ensemble lock` starts as the parent of a command. It loads little, and ends
  * when the command's process group is empty.
  */
-import { releaseTerminal } from "../system/process/release-terminal.ts";
+import { releaseStreams } from "../system/process/release-streams.ts";
 import { Watchdog, type Order, type Report } from "../system/watchdog/index.ts";
 
 // Survive `pkill node` and `pkill -f ensemble`, so that the command is still stopped.
@@ -16,7 +16,7 @@ function report(message: Report): void {
   // The callback also swallows the send error if the lock holder has exited.
   process.send?.(message, () => {
     if (message.type !== "ended") return;
-    releaseTerminal();
+    releaseStreams();
     process.exit(0);
   });
 }

@@ -48,6 +48,9 @@ function inBash(lines: string, wrap = (line: string) => line) {
 const until = (condition: string) =>
   `for _ in $(seq 6000); do ${condition} && break; sleep 0.05; done`;
 
+/** Writes the flags of standard output to the file `flags`. */
+const PRINT_FLAGS = "grep flags /proc/self/fdinfo/3 3>&1 >flags";
+
 describe.each(["pipe", "socket"] as const)("on a %s", (kind) => {
   /** Starts a command whose output nobody reads yet. `preload` is code that runs before it. */
   function start(args: string[], preload = "", env = {}) {
@@ -145,6 +148,23 @@ describe.each(["pipe", "socket"] as const)("on a %s", (kind) => {
     expect(await server.exit).toEqual([0, null]);
   });
 
+  test("the backlog of a stalled reader holds no memory besides its records", async () => {
+    const result = join(temporaryFolder(), "pools");
+    const server = await startServer(`${FLOOD}
+      const before = process.memoryUsage().arrayBuffers;
+      for (let count = 0; count < 500; count++) {
+        for (let part = 0; part < 4; part++) Buffer.allocUnsafe(Buffer.poolSize / 4);
+        console.error("record");
+      }
+      process.getBuiltinModule("v8").setFlagsFromString("--expose-gc");
+      process.getBuiltinModule("vm").runInNewContext("gc(); gc();");
+      const pools = (process.memoryUsage().arrayBuffers - before) / Buffer.poolSize;
+      process.getBuiltinModule("fs").writeFileSync(${JSON.stringify(result)}, String(pools));`);
+    await server.signal();
+    await server.user.exists("/");
+    expect(Number(readFileSync(result, "utf8"))).toBeLessThan(100);
+  });
+
   test("a stalled reader does not keep a crashed server alive", async () => {
     const server = await startServer(`${FLOOD} throw new Error("Planted");`);
     await server.signal();
@@ -182,9 +202,28 @@ test("a second lock leaves the first one's command its pipe", async () => {
     ${until("[ -e started ]")}
     ensemble lock /shared -- true &
     ${until("ensemble shell ls /shared </dev/null 2>&1 | grep -q ,")}
-    touch go; wait; grep flags /proc/self/fdinfo/3 3>&1 >flags
+    touch go; wait; ${PRINT_FLAGS}
   } | { ${until("[ -e writing ]")}; sleep 0.5; wc -c; }; cat flags`);
   expect(stdout).toBe("1000000\nflags:\t01\n");
+});
+
+test("an exit does not bring back a flag that another program has removed", async () => {
+  const other = `process.stdout; process.stdin.resume(); fs.writeFileSync("set", "")`;
+  const { stdout } = await inBash(`{
+    ${until("[ -e started ]")} | { '${process.execPath}' -e '${other}'; touch removed; } &
+    ${until("[ -e set ]")}
+    ensemble lock /flag -- sh -c 'touch started; ${until("[ -e removed ]")}'
+    ${PRINT_FLAGS}
+  } | cat; cat flags`);
+  expect(stdout).toBe("flags:\t01\n");
+});
+
+test("an exit removes the flag that a preloaded module has set", async () => {
+  const { stdout } = await inBash(`{
+    NODE_OPTIONS=--import=data:text/javascript,process.stdout ensemble shell sync / >&2
+    ${PRINT_FLAGS}
+  } 2>&1 | cat >/dev/null; cat flags`);
+  expect(stdout).toBe("flags:\t01\n");
 });
 
 test("watch passes inherited descriptors on", async () => {
@@ -199,4 +238,20 @@ test("a terminal keeps the modes that another program has set", async () => {
   const lines = "ensemble lock /modes -- stty -echo; stty -a";
   const { stdout } = await inBash(lines, (line) => `script -qec '${line}' /dev/null`);
   expect(stdout).toMatch(/ -echo /u);
+});
+
+test("a script that quits on a terminal exits while its input is open", async () => {
+  const lines = `{ echo 'ls /missing'; echo quit; ${until("[ -e exited ]")}; ls exited >&2; } |
+    { ensemble shell; echo "code $?"; touch exited; }`;
+  const { stdout } = await inBash(lines, (line) => `script -qec '${line}' /dev/null`);
+  expect(stdout).toMatch(/commands failed\r\ncode 3\r\nexited\r\n$/u);
+});
+
+test("an exit while input is open needs no other program than Node.js", async () => {
+  const withoutPrograms = `const { execve, execPath } = process;
+    process.execve = (file, ...rest) => execve(file === execPath ? file : "/missing", ...rest);`;
+  const { stdout } = await inBash(`echo '${withoutPrograms}' >preload.cjs
+    { echo quit; ${until("[ -e exited ]")}; } |
+    { NODE_OPTIONS='--require ./preload.cjs' ensemble shell; echo "code $?"; touch exited; }`);
+  expect(stdout).toBe("code 0\n");
 });

@@ -2,7 +2,7 @@
 export { checkArguments } from "./check-arguments.ts";
 export { findInheritedDescriptors } from "./inherited-descriptors.ts";
 export { onRelayedSignal } from "./relayed-signals.ts";
-export { releaseTerminal } from "./release-terminal.ts";
+export { releaseStreams } from "./release-streams.ts";
 export { behaveAsServer, hideExperimentalWarnings, onStopSignal } from "./server-process.ts";
 export { StandardStreams } from "./standard-streams.ts";
 export { tuneEngine } from "./tune-engine.ts";

@@ -20,6 +20,11 @@ const SHORT_WRITE_BYTES_MAX = 2048;
 
 type Done = (error?: Error) => void;
 
+interface Piece {
+  readonly chunk: Buffer | string;
+  readonly encoding: BufferEncoding;
+}
+
 export class PipeOutput extends Writable {
   /** Packages ask for it, to find out whether it is a terminal. */
   readonly fd: number;
@@ -31,7 +36,8 @@ export class PipeOutput extends Writable {
 
   /** @param mayBlock - whether the process can afford to wait if others have filled the buffer. */
   constructor(descriptor: number, mayBlock: () => boolean) {
-    super({ emitClose: false });
+    // A short buffer is part of a pool, and would keep all of it in memory while it waits.
+    super({ emitClose: false, decodeStrings: false });
     this.fd = descriptor;
     this.#mayBlock = mayBlock;
   }
@@ -45,11 +51,8 @@ export class PipeOutput extends Writable {
     return true;
   }
 
-  override _writev(chunks: { chunk: Buffer }[], done: Done): void {
-    this._write(Buffer.concat(chunks.map(({ chunk }) => chunk)), "buffer", done);
-  }
-
-  override _write(bytes: Buffer, _encoding: string, done: Done): void {
+  override _writev(pieces: Piece[], done: Done): void {
+    const bytes = Buffer.concat(pieces.map(bytesOf));
     let failure: Error | undefined;
     try {
       const rest = bytes.subarray(this.#writeDirectly(bytes));
@@ -90,6 +93,10 @@ export class PipeOutput extends Writable {
     if (this.#nonBlocking !== null) return;
     this.#thread.wait(running === undefined ? FIRST_WRITE_MS_MAX : WRITE_MS_MAX);
   }
+}
+
+function bytesOf({ chunk, encoding }: Piece): Buffer {
+  return typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk;
 }
 
 /** Opens a pipe again, with flags of its own. Null for a socket, another user, or without /proc. */

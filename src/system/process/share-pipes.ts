@@ -55,5 +55,8 @@ function pipeOf(descriptor: number): string | undefined {
 
 /** Node's exit waits for all threads, also for one that is blocked for good. An exec ends them. */
 function exitWithoutThreads(code: number): void {
-  process.execve?.("/bin/sh", ["sh", "-c", `exit ${code & 0xff}`], {});
+  // A failed exec aborts the process, and an image may have no other program than Node.js.
+  const { execPath, env } = process;
+  const words = [execPath, "--eval", `process.exit(${code})`];
+  process.execve?.(execPath, words, { ...env, NODE_OPTIONS: "" });
 }
