@@ -108,6 +108,79 @@ test("a reload fails if a script exits, hangs or cannot be read", async () => {
   await expect(reload).rejects.toThrow(`${script}: expected a file that can be read`);
 });
 
+const LOGIN = "-Dzookeeper.sessionRequireClientSASLAuth=true";
+const SECRET = "-Dzookeeper.ssl.keyStore.password=sesame";
+
+/** Loads as `ensemble server` and its `--check` do, which only parse the scripts. */
+async function parseScripts(home: string) {
+  const env = { ZOOCFGDIR: join(home, "conf") };
+  return (await launchedLoader(join(home, "etc/zoo.cfg"), { env })).readConfig();
+}
+
+test.each([
+  ["java.env", `SERVER_JVMFLAGS="${SECRET} ${LOGIN}`],
+  ["java.env", `SERVER_JVMFLAGS = "${SECRET} ${LOGIN}"`],
+  ["java.env", `SERVER_JVMFLAGS= "${SECRET} ${LOGIN}"`],
+  ["java.env", `SERVER_JVMFLAGS=-Da=b ${SECRET} ${LOGIN}`],
+  ["java.env", `export SERVER_JVMFLAGS=-Da=b ${SECRET}`],
+  ["java.env", ". /missing/sesame\nA=1"],
+  ["zookeeper-env.sh", "A='sesame"],
+])("a shell error in %s stops a start, a reload and a check: %j", async (name, text) => {
+  const { home, env, loader, reload } = await launch({ [`conf/${name}`]: `A=1\n${text}` });
+  const error = new RegExp(`^\\S+/conf/${name}:2: expected (?!.*sesame)`, "u");
+  expect(loader.readConfig).toThrow(error);
+  await expect(reload).rejects.toThrow(error);
+  await expect(parseScripts(home)).rejects.toThrow(error);
+  // 'status' and 'stop' still find the server.
+  const query = await launchedLoader(join(home, "etc/zoo.cfg"), { env, isServer: false });
+  expect(query.readConfig().warnings.map(({ message }) => message)).toContainEqual(
+    expect.stringMatching(error),
+  );
+});
+
+test.each([
+  [`JVMFLAGS=${LOGIN}\r`, "java.env:1: expected LF line ends, not CRLF"],
+  [`\uFEFFJVMFLAGS=${LOGIN}`, "java.env:1: expected a script without a byte order mark"],
+  ["\uFEFF#!/bin/bash", "java.env:1: expected a script without a byte order mark"],
+  [". @HOME/crlf.sh", "java.env: JVMFLAGS: expected flags without a carriage return"],
+  ["[ -d / ] && . @HOME/wrong.sh", "wrong.sh:1: expected a command or file"],
+  ["f() { JVMFLAGS=$(no-such-command); }; f; A=1", "java.env:1: expected a command or file"],
+  ["JVMFLAGS=${a b}", "java.env:1: expected valid shell syntax"],
+  ["set -u; JVMFLAGS=$NOT_SET", "java.env:1: expected a variable that is set"],
+])("a reload names the cause in %j", async (script, error) => {
+  const { home, reload } = await launch({ "crlf.sh": `JVMFLAGS=${LOGIN}\r`, "wrong.sh": "A = b" });
+  writeFiles(home, { "conf/java.env": script });
+  await expect(reload).rejects.toThrow(error);
+});
+
+test("a check warns that zkServer.sh refuses CRLF line ends", async () => {
+  const { home } = await launch({ "conf/java.env": `JVMFLAGS=${user("me")}\r` });
+  const { settings, warnings } = await parseScripts(home);
+  expect(settings.get("superUser")).toBe("me");
+  expect(warnings.map(({ message }) => message).join()).toContain("CRLF: zkServer.sh refuses");
+});
+
+test.each([
+  "[ -f /missing ] && . /missing",
+  "grep -q word /missing",
+  "echo 'syntax error: No such file or directory' >&2",
+  ". /missing || true\nfalse",
+  ". /missing 2>/dev/null",
+  "[ -f /missing ] || return 0\n. /missing",
+  "if no-such-command; then A=1; fi",
+  "ulimit -n none",
+  'f() { false; :; }; [ -z "$(f 2>&1)" ] || no-such-command',
+  "[ $NOT_SET = a ] && A=1",
+  "cat <<END\nit's\nA = b\nEND",
+  `A="$(echo "it's")" # it's\r`,
+  "sleep 5 >/dev/null &",
+])("%j is no shell error", async (line) => {
+  const { home, superUser } = await launch({});
+  writeFiles(home, { "conf/java.env": `JVMFLAGS=${user("me")}\n${line}` });
+  expect(await superUser()).toBe("me");
+  expect((await parseScripts(home)).settings.get("superUser")).toBe("me");
+});
+
 test("a reload does not block while a script runs, and the last run counts", async () => {
   const { home, loader } = await launch({});
   // This script waits for a file that only this thread can write.

@@ -47,7 +47,7 @@ test.each([
   ["KAFKA_OPTS", `${JAAS}/misspelt`, "expected a section 'Client'"],
   ["KAFKA_OPTS", `${JAAS}/server -Dzookeeper.sasl.clientconfig=Mine`, "a section 'Mine'"],
   ["KAFKA_OPTS", `${JAAS}/absent`, "KAFKA_OPTS: java.security.auth.login.config: expected an"],
-  ["JVMFLAGS", `"${JAAS}/client"`, "word 1 is none"],
+  ["JVMFLAGS", `"${JAAS}/client"`, "word 1 is not a flag"],
   ["JVMFLAGS", "-Dzookeeper.client.secure=yes", "expected true or false"],
   ["JVMFLAGS", `${TLS} -Dzookeeper.ssl.ocsp=true`, "cannot check revocation"],
   ["JVMFLAGS", `${TLS} -Dzookeeper.ssl.context.supplier.class=A`, "cannot be loaded"],

@@ -240,12 +240,12 @@ describe("Flags that may hide a security setting", () => {
   });
 
   test.each([
-    [`"-D${LOGIN}"`, "word 1 is none"],
-    [`'-Xmx1g -D${LOGIN}'`, "word 1 is none"],
-    [`-Xmx1g -D ${LOGIN}`, "word 3 is none"],
-    [`\u2013D${LOGIN}`, "word 1 is none"],
-    [`-d${LOGIN}`, "word 1 is none"],
-    ["-Dzookeeper.ssl.keyStore.password=open sesame", "word 2 is none"],
+    [`"-D${LOGIN}"`, "word 1 is not a flag"],
+    [`'-Xmx1g -D${LOGIN}'`, "word 1 is not a flag"],
+    [`-Xmx1g -D ${LOGIN}`, "word 3 is not a flag"],
+    [`\u2013D${LOGIN}`, "word 1 is not a flag"],
+    [`-d${LOGIN}`, "word 1 is not a flag"],
+    ["-Dzookeeper.ssl.keyStore.password=open sesame", "word 2 is not a flag"],
     ["@/absent", "'/absent' to exist"],
     ["-Dzookeeper.ssl.keyStore.password=a @b", "the file of flags after '@' to exist"],
   ])("stop a server if Java would not start with them: %j", (JVMFLAGS, text) => {

@@ -8,6 +8,7 @@ import { ConfigError, ENV_SCRIPTS, type LauncherResult } from "../../config/inde
 import { pathExists } from "../../system/files/index.ts";
 import type { Environment } from "../../system/index.ts";
 import { readProgramOutput } from "../shell/run-program.ts";
+import { REPORT_FAILURES, UNTRANSLATED, findShellErrors } from "./shell-errors.ts";
 
 /** Prints each variable with a NUL after it, and then one more NUL. */
 const PRINT_VARIABLES = `(
@@ -18,8 +19,9 @@ const PRINT_VARIABLES = `(
 
 /** Not in a function, where `declare` would make a variable local. */
 const STEPS = [
-  // A daemon that a script starts would otherwise keep these open.
-  "exec </dev/null 2>/dev/null",
+  // A script that reads its input would otherwise wait.
+  "exec </dev/null",
+  REPORT_FAILURES,
   PRINT_VARIABLES,
   ...ENV_SCRIPTS.flatMap((name) => [
     `[[ ! -f $ZOOCFGDIR/${name} ]] || . "$ZOOCFGDIR/${name}" >/dev/null`,
@@ -49,12 +51,13 @@ export async function runLauncherScripts(
   const code = ['eval "$ENSEMBLE_LAUNCHER_SETUP"', "unset ENSEMBLE_LAUNCHER_SETUP", ...STEPS];
   // Below sshd, `bash -c` would first run ~/.bashrc, which the launcher does not.
   const words = [shell, "--norc", "-c", code.join("\n"), launcher];
-  const { output, failure } = await readProgramOutput(words, {
-    env: { ...rest, ENSEMBLE_LAUNCHER_SETUP: setup },
+  const { output, stderr, failure } = await readProgramOutput(words, {
+    env: { ...rest, ...UNTRANSLATED, ENSEMBLE_LAUNCHER_SETUP: setup },
     timeoutMs,
   });
   const states = output.split("\0\0").slice(0, -1).map(parseVariables);
   const [given] = states;
+  const errors = findShellErrors(stderr);
   if (
     failure !== null ||
     given?.["ZOOCFGDIR"] === undefined ||
@@ -62,9 +65,9 @@ export async function runLauncherScripts(
   ) {
     const why = failure ?? "one of them exits";
     const expected = `${ENV_SCRIPTS.join(" and ")} to finish within ${timeoutMs} ms (${why})`;
-    throw new ConfigError({ file: launcher, expected });
+    throw errors[0] ?? new ConfigError({ file: launcher, expected });
   }
-  return { given, ...compareStates(states), ...besideLauncher(given) };
+  return { given, errors, ...compareStates(states), ...besideLauncher(given) };
 }
 
 type State = Readonly<Record<string, string>>;

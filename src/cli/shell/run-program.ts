@@ -1,5 +1,6 @@
 /** Runs another program: an editor, the command of `watch`, or the scripts of `zkServer.sh`. */
 import { execFile, spawn, type SpawnOptions } from "node:child_process";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { errnoOf, EnsembleError } from "../../base/index.ts";
 
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
@@ -28,20 +29,27 @@ export async function runProgram(
   }
 }
 
-/** Returns the standard output of a program, and the system's error if any. */
+/** Returns both outputs of a program, and the system's error if any. */
 export function readProgramOutput(
   [file = "", ...args]: readonly string[],
   { env, timeoutMs }: { readonly env: SpawnOptions["env"]; readonly timeoutMs: number },
-): Promise<{ readonly output: string; readonly failure: string | null }> {
+): Promise<{ readonly output: string; readonly stderr: string; readonly failure: string | null }> {
   const limits = {
     timeout: timeoutMs,
     killSignal: "SIGKILL",
     maxBuffer: OUTPUT_BYTES_MAX,
   } as const;
   return new Promise((resolve) => {
-    execFile(file, args, { env, ...limits }, (error, output) => {
+    const child = execFile(file, args, { env, ...limits }, (error, output, stderr) => {
       const code = error?.killed === true ? "ETIMEDOUT" : error?.code;
-      resolve({ output, failure: typeof code === "string" ? code : null });
+      resolve({ output, stderr, failure: typeof code === "string" ? code : null });
+    });
+    // A daemon that the program has started may keep this pipe open. Between two turns, the event
+    // loop reads all that the program itself has written.
+    child.once("exit", () => {
+      void nextTurn()
+        .then(() => nextTurn())
+        .then(() => child.stderr?.destroy());
     });
   });
 }

@@ -1,7 +1,9 @@
 /** Finds what the shell scripts of ZooKeeper's launchers set. */
 import { dirname, join, resolve } from "node:path";
+import { ConfigError } from "../config-error.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
-import { SERVER_VARIABLES, type Variables } from "./launch-variables.ts";
+import { LAUNCHER_VARIABLES, SERVER_VARIABLES, type Variables } from "./launch-variables.ts";
+import { findCarriageReturn } from "./script-mistakes.ts";
 import { ShellVariables } from "./shell-variables.ts";
 
 /** The scripts that `zkEnv.sh` reads from `ZOOCFGDIR`, in its order. */
@@ -10,14 +12,14 @@ export const ENV_SCRIPTS: readonly string[] = ["zookeeper-env.sh", "java.env"];
 /** The effect of some scripts that one shell reads. */
 export interface ScriptEffects extends Pick<
   ShellVariables,
-  "assigned" | "commands" | "includes" | "unclear"
+  "assigned" | "commands" | "includes" | "unclear" | "errors" | "warnings"
 > {
   /** Why `commands` have no effect, unless it is that they need a shell. */
   readonly whySkipped?: string;
 }
 
 /** The result of `ENV_SCRIPTS` in the shell of `zkServer.sh`. */
-export interface LauncherResult extends Pick<ScriptEffects, "assigned"> {
+export interface LauncherResult extends Pick<ScriptEffects, "assigned" | "errors"> {
   /** The variables before the scripts. */
   readonly given: Variables;
   /** The paths of the scripts, which need not exist. */
@@ -61,11 +63,24 @@ export function readScripts(
 
 function effectsOf(launcher: LauncherResult, readFile: ReadTextFile): ScriptEffects {
   // The shell carries on after a script that it cannot read, but `readFile` reports it.
-  for (const script of launcher.scripts) readFile(script);
+  const lineEnds = launcher.scripts.flatMap((file) =>
+    findCarriageReturn(file, readFile(file) ?? ""),
+  );
+  const errors = [...lineEnds, ...launcher.errors, ...findCarriageReturnsInFlags(launcher)];
   const commands = launcher.skipped.flatMap((file) => {
     const lines = (readFile(file) ?? "").split("\n");
     return lines.filter((line) => !/^\s*#/u.test(line)).map((text) => ({ text, file }));
   });
   const whySkipped = "Ensemble's zkServer.sh runs java.env, but not this script";
-  return { assigned: launcher.assigned, commands, includes: [], unclear: [], whySkipped };
+  const { assigned } = launcher;
+  return { assigned, commands, includes: [], unclear: [], errors, warnings: [], whySkipped };
+}
+
+/** Finds those from a file that a script includes or reads. Java splits its own variables at them. */
+function findCarriageReturnsInFlags({ assigned }: LauncherResult): ConfigError[] {
+  return LAUNCHER_VARIABLES.flatMap((key) => {
+    const { value = "", file = "" } = assigned.get(key) ?? {};
+    const expected = "flags without a carriage return, as from a file with CRLF line ends";
+    return value.includes("\r") ? new ConfigError({ file, key, expected }) : [];
+  });
 }

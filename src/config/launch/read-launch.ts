@@ -60,10 +60,14 @@ export function readLaunch(
   );
   const late = withFlagFiles([...LAUNCHER_VARIABLES, JAVA_LAST].flatMap(inEnv), readNeeded);
   const words = [...early, ...late];
-  const unclear = [...scripts.flatMap(findUnclearCommands), ...findUnclearFlags(words, mayProtect)];
+  const unclear = [
+    ...scripts.flatMap(({ errors }) => errors),
+    ...scripts.flatMap(findUnclearCommands),
+    ...findUnclearFlags(words, mayProtect),
+  ];
   if (isServer && unclear[0] !== undefined) throw unclear[0];
   warnings.push(...unclear.map(({ message }) => generalWarning("no_effect", message)));
-  warnings.push(...warnOfShell(scripts, words));
+  warnings.push(...scripts.flatMap((one) => one.warnings), ...warnOfShell(scripts, words));
 
   const doubtful = findDoubtfulProperties(scripts, words);
   const isCertain = ({ word }: Word): boolean => !word.includes(UNKNOWN);

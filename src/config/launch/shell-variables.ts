@@ -4,7 +4,10 @@
  * or an assignment under a condition, stays in the value as text with the mark `UNKNOWN`.
  */
 import { dirname, resolve } from "node:path";
+import { ConfigError } from "../config-error.ts";
+import { generalWarning, type ConfigWarning } from "../config-warning.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
+import { findCarriageReturn, findMisplacedSpace } from "./script-mistakes.ts";
 
 /** Marks a word whose value is not known. No real value has this character. */
 export const UNKNOWN = "\0";
@@ -42,7 +45,14 @@ const SETS_NOTHING = /^(?:echo|printf|test|\[\[?)$/u;
 /** Not the output of a command, as in `. <(command)` and `command | . /dev/stdin`. */
 const PLAIN_PATH = /^(?![<~]|\/dev\/(?:stdin|fd\/))[^\0]+$/u;
 
+/** After these, a line may be no command, may never run, or may have quotes that only bash follows. */
+const ENDS_CERTAINTY = /<<|\$'|^(?:return|exit)$/u;
+
 interface Statement {
+  /** The offset of its first word. */
+  readonly at: number;
+  /** What follows its last word, such as `||`. */
+  readonly separator: string;
   readonly words: readonly string[];
   readonly isConditional: boolean;
 }
@@ -56,6 +66,9 @@ export class ShellVariables {
   readonly includes: { readonly path: string; readonly file: string }[] = [];
   /** The commands that may set any variable, to a value that no script shows. */
   readonly unclear: { readonly command: string; readonly file: string }[] = [];
+  /** The lines at which a shell would fail. */
+  readonly errors: ConfigError[] = [];
+  readonly warnings: ConfigWarning[] = [];
   readonly #inherited: (name: string) => string | undefined;
   readonly #readFile: ReadTextFile;
 
@@ -66,9 +79,20 @@ export class ShellVariables {
 
   /** Follows a script, if it exists. */
   follow(file: string, isIncluded = false): void {
-    for (const statement of splitStatements(this.#readFile(file) ?? "")) {
+    const text = this.#readFile(file) ?? "";
+    for (const { message } of findCarriageReturn(file, text)) {
+      this.warnings.push(generalWarning("launcher", `${message}: zkServer.sh refuses this script`));
+    }
+    let isCertain = true;
+    for (const statement of splitStatements(text)) {
       const { words } = statement;
       const isConditional = isIncluded || statement.isConditional;
+      isCertain &&= !words.some((word) => ENDS_CERTAINTY.test(word));
+      const expected = isCertain && !isConditional ? this.#findMistake(statement) : null;
+      if (expected !== null) {
+        const line = text.slice(0, statement.at).split("\n").length;
+        this.errors.push(new ConfigError({ file, line, expected }));
+      }
       const start = words.findIndex((word) => !BEFORE_COMMAND.test(word));
       const command = start < 0 ? [] : words.slice(start);
       const [first = "", ...rest] = command;
@@ -83,6 +107,18 @@ export class ShellVariables {
       for (const word of assignmentsOf(command)) this.#assign(word, file, true);
       for (const name of namesFilledBy(command)) this.#assignComputed(name, file);
     }
+  }
+
+  /** Returns what a shell would expect instead, if it certainly fails at a statement. */
+  #findMistake({ words, separator }: Statement): string | null {
+    const parts = words.flatMap((word) => word.match(IN_WORD) ?? []);
+    if (parts.includes('"') || parts.includes("'")) return "a closing quote";
+    const [first, word = ""] = words;
+    if (first !== "." && first !== "source") return findMisplacedSpace(words);
+    const path = this.#expand(word, IN_WORD);
+    const isGuarded = words.length > 2 || separator === "||" || separator === "&&";
+    const isNeeded = !isGuarded && path.startsWith("/") && PLAIN_PATH.test(path);
+    return isNeeded && this.#readFile(path) === null ? "the included file to exist" : null;
   }
 
   #include(word: string, file: string): void {
@@ -174,7 +210,9 @@ function* splitStatements(text: string): Generator<Statement> {
   let words: string[] = [];
   let depth = 0;
   let isChained = false;
-  for (const [, separator, word] of `${text}\n`.matchAll(TOKEN)) {
+  let at = 0;
+  for (const { 1: separator, 2: word, index } of `${text}\n`.matchAll(TOKEN)) {
+    if (words.length === 0) at = index;
     if (word !== undefined) words.push(word);
     if (separator === undefined) continue;
     const [first = "", second = ""] = words;
@@ -182,7 +220,7 @@ function* splitStatements(text: string): Generator<Statement> {
     if (OPENERS.includes(keyword) || (first === "function" && words.includes("{"))) depth += 1;
     else if (CLOSERS.includes(keyword)) depth = Math.max(0, depth - 1);
     if (words.length > 0) {
-      yield { words, isConditional: depth > 0 || isChained };
+      yield { at, separator, words, isConditional: depth > 0 || isChained };
       isChained = false;
     }
     isChained ||= separator === "&&" || separator === "||";

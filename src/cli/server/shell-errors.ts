@@ -1,0 +1,49 @@
+/**
+ * Finds the errors after which bash carries on, and a script so loses flags. An exit status cannot
+ * tell them from a false condition, but bash's own messages can. They may quote a password, so only
+ * their place and their kind are passed on.
+ */
+import { ConfigError } from "../../config/index.ts";
+
+const UNGUARDED = "failed without a guard";
+
+/**
+ * Shell code that reports each command that fails outside of a condition. It has its own copy of
+ * standard error, because `$(function 2>&1)` would capture the report.
+ */
+export const REPORT_FAILURES = `exec 97>&2; set -E
+trap 'echo "\${BASH_SOURCE[0]-}: line $LINENO: ${UNGUARDED}" >&97' ERR`;
+
+/** Keeps the messages of bash in English. */
+export const UNTRANSLATED = { LANGUAGE: "C" } as const;
+
+const MESSAGE = /^([^\n/]*\/[^\n]*?): (?:[a-z ]+: )?line (\d+): ([^\n]*)/gmu;
+
+/** Other messages, such as a refused `ulimit`, lose no flags. */
+const KINDS = [
+  { pattern: /^(?:\uFEFF|\$'\\357\\273\\277)/u, expected: "a script without a byte order mark" },
+  { pattern: /cannot execute binary file/u, expected: "scripts in UTF-8" },
+  { pattern: /^unexpected EOF|here-document at line/u, expected: "a closing quote or delimiter" },
+  { pattern: /syntax error|bad substitution/u, expected: "valid shell syntax" },
+  { pattern: /(?:readonly|unbound) variable$/u, expected: "a variable that is set and writable" },
+  {
+    pattern: /not a valid identifier$/u,
+    expected: 'NAME="VALUE", with the quotes and without spaces around "="',
+  },
+  {
+    pattern: /(?:command not found|No such file or directory|Permission denied|is a directory)$/iu,
+    expected: 'a command or file that is accessible, or NAME="VALUE" without spaces around "="',
+    mayBeGuarded: true,
+  },
+];
+
+/** @param stderr - of a shell that has run `REPORT_FAILURES`, and then the scripts. */
+export function findShellErrors(stderr: string): ConfigError[] {
+  return [...stderr.matchAll(MESSAGE)].flatMap(([, file = "", line = "", text = ""]) => {
+    const kind = KINDS.find(({ pattern }) => pattern.test(text));
+    if (kind === undefined) return [];
+    const isGuarded =
+      kind.mayBeGuarded === true && !stderr.includes(`${file}: line ${line}: ${UNGUARDED}`);
+    return isGuarded ? [] : new ConfigError({ file, line: Number(line), expected: kind.expected });
+  });
+}
