@@ -115,7 +115,7 @@ await describeWithPeers("zkServer.sh beside ZooKeeper's", installers, () => {
     writeEnsembleScript(join(home, "bin"));
     writeFiles(home, {
       "etc/zoo.cfg": `dataDir=@HOME/data\nclientPort=${port}\nclientPortAddress=127.0.0.1
-admin.enableServer=false\nfips-mode=false
+admin.enableServer=false\nfips-mode=false\nautopurge.purgeInterval=1
 authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider`,
       "conf/java.env": `SERVER_JVMFLAGS="-Dzookeeper.sessionRequireClientSASLAuth=true
         -Djava.security.auth.login.config=$ZOOCFGDIR/jaas -Dapp.password=launcher-password"`,

@@ -89,6 +89,22 @@ test("zkServer.sh keeps the flags of a java.env in another directory through a r
   expect(await run("--config", conf, "stop", member.zooCfgPath)).toMatch(/STOPPED$/u);
 });
 
+test("zkServer.sh prints serious warnings, and does not restart with a shell error", async () => {
+  const { run, member, file, pidFile } = await layOut();
+  const conf = dirname(member.zooCfgPath);
+  const flag = "-Dzookeeper.sessionRequireClientSASLAuth";
+  writeFiles(conf, { "java.env": `SERVER_JVMFLAGS="-Xmx1g ${flag}=ture"` });
+  const { stderr } = await runCommand(file, ["start"]);
+  expect(stderr).toMatch(/^warning: .*sessionRequireClientSASLAuth.*ture/mu);
+  expect(stderr).not.toContain("-Xmx1g");
+  const pid = readFileSync(pidFile, "utf8");
+  writeFiles(conf, { "java.env": `SERVER_JVMFLAGS="${flag}=true` });
+  expect(await run("restart")).toBe("1: ");
+  expect(readFileSync(pidFile, "utf8")).toBe(pid);
+  expect(await run("stop")).toMatch(/STOPPED$/u);
+  expect(await run("start")).toBe("1: Starting zookeeper ... FAILED TO START");
+});
+
 test("zkServer.sh lets other users open its pid file, but not its log", async () => {
   const { run } = await layOut();
   const pidFile = join(temporaryFolder(), "run", "zk.pid");

@@ -5,7 +5,7 @@
 import { rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { EnsembleError, type Clock } from "../../base/index.ts";
-import type { ServerConfig } from "../../config/index.ts";
+import { seriousWarnings, type ServerConfig } from "../../config/index.ts";
 import { findProcess } from "../../diagnose/index.ts";
 import { serverOnFolder } from "../../storage/index.ts";
 import {
@@ -131,6 +131,7 @@ async function start(context: Context): Promise<boolean> {
   }
   writeAtomically(pidFile, String(pid), PUBLIC_FILE_MODE);
   stdout.write("STARTED\n");
+  for (const { message } of seriousWarnings(config.warnings)) stderr.write(`warning: ${message}\n`);
   return true;
 }
 
