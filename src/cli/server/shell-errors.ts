@@ -17,7 +17,7 @@ trap 'echo "\${BASH_SOURCE[0]-}: line $LINENO: ${UNGUARDED}" >&97' ERR`;
 /** Keeps the messages of bash in English. */
 export const UNTRANSLATED = { LANGUAGE: "C" } as const;
 
-const MESSAGE = /^([^\n/]*\/[^\n]*?): (?:[a-z ]+: )?line (\d+): ([^\n]*)/gmu;
+const MESSAGE = /^([^/]*\/.*?): (?:[a-z ]+: )?line (\d+): (.*)/su;
 
 /** Other messages, such as a refused `ulimit`, lose no flags. */
 const KINDS = [
@@ -39,7 +39,8 @@ const KINDS = [
 
 /** @param stderr - of a shell that has run `REPORT_FAILURES`, and then the scripts. */
 export function findShellErrors(stderr: string): ConfigError[] {
-  return [...stderr.matchAll(MESSAGE)].flatMap(([, file = "", line = "", text = ""]) => {
+  return stderr.split("\n").flatMap((message) => {
+    const [, file = "", line = "", text = ""] = MESSAGE.exec(message) ?? [];
     const kind = KINDS.find(({ pattern }) => pattern.test(text));
     if (kind === undefined) return [];
     const isGuarded =
