@@ -76,7 +76,7 @@ function effectsOf(launcher: LauncherResult, readFile: ReadTextFile): ScriptEffe
   return { assigned, commands, includes: [], unclear: [], errors, warnings: [], whySkipped };
 }
 
-/** Finds those from a file that a script includes or reads. Java splits its own variables at them. */
+/** Finds those from a file that a script reads. Java splits its own variables at them. */
 function findCarriageReturnsInFlags({ assigned }: LauncherResult): ConfigError[] {
   return LAUNCHER_VARIABLES.flatMap((key) => {
     const { value = "", file = "" } = assigned.get(key) ?? {};

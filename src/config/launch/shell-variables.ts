@@ -45,7 +45,7 @@ const SETS_NOTHING = /^(?:echo|printf|test|\[\[?)$/u;
 /** Not the output of a command, as in `. <(command)` and `command | . /dev/stdin`. */
 const PLAIN_PATH = /^(?![<~]|\/dev\/(?:stdin|fd\/))[^\0]+$/u;
 
-/** After these, a line may be no command, may never run, or may have quotes that only bash follows. */
+/** After these, a line may be no command, may never run, or may have other rules for quotes. */
 const ENDS_CERTAINTY = /<<|\$'|^(?:return|exit)$/u;
 
 interface Statement {

@@ -76,5 +76,6 @@ function findGarbled(
   const at = words.findIndex(isStray);
   const key = at < 0 ? undefined : words.join(" ").match(PROPERTY_NAME)?.find(isSecurity);
   if (key === undefined) return null;
-  return `flags such as -D${key}=VALUE, without quotes or spaces in them; word ${at + 1} is not a flag`;
+  const flags = `flags such as -D${key}=VALUE, without quotes or spaces in them`;
+  return `${flags}; word ${at + 1} is not a flag`;
 }
