@@ -41,7 +41,7 @@ const OWN_READERS = [
   "src/kube/cluster-domain.ts",
   "src/server/{host/read-memory-limit,host/read-proc,metrics/file-descriptors}.ts",
   "src/storage/folders/node-files.ts",
-  "src/system/{installation,process/{pipe-input,release-streams},watchdog/process-group}.ts",
+  "src/system/{installation,process/{check-encoding,pipe-input,release-streams},watchdog/process-group}.ts",
 ];
 
 const USE_THE_READER =

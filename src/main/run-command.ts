@@ -18,6 +18,7 @@ import {
   onRelayedSignal,
   behaveAsServer,
   checkArguments,
+  endBySignal,
   findInheritedDescriptors,
   hideExperimentalWarnings,
   onStopSignal,
@@ -28,6 +29,7 @@ import {
 import type { ClosableLogger, LoggerOptions } from "../system/process/index.ts";
 import type { SharedPipes } from "../system/process/share-pipes.ts";
 import { SERVER_COMMANDS } from "../system/server-commands.ts";
+import { exitCodeOfSignal } from "../system/watchdog/index.ts";
 
 const loggers: ClosableLogger[] = [];
 /** Loggers whose records are read separately from what the process prints: in a file or a pipe. */
@@ -52,6 +54,8 @@ const streams = new StandardStreams(process.stdout, process.stderr);
 let commandName = "";
 let isServing = false;
 let exitCode = 0;
+/** The signals that this process has caught on behalf of a wrapped command. */
+const relayedSignals = new Set<NodeJS.Signals>();
 const again = { isWanted: false };
 const started = Promise.withResolvers<{ prepareAndReload(): Promise<unknown> }>();
 
@@ -85,7 +89,12 @@ async function main(pipes: SharedPipes): Promise<void> {
       return server;
     },
     createLogger,
-    onRelayedSignal,
+    onRelayedSignal: (handler) => {
+      onRelayedSignal((signal) => {
+        relayedSignals.add(signal);
+        handler(signal);
+      });
+    },
     onStopSignal: (handler) => {
       onStopSignal(handler, SERVER_COMMANDS.includes(commandName));
       // A command that only prints, such as `top | head`, has no purpose without a reader.
@@ -193,5 +202,8 @@ export async function runCommand(pipes: SharedPipes): Promise<never> {
   }
   // The earlier listener of `sharePipes` needs the descriptors.
   process.once("exit", releaseStreams);
+  // A wrapped command may have survived Ctrl-C, or have that code for a reason of its own.
+  if (relayedSignals.has("SIGINT") && exitCode === exitCodeOfSignal("SIGINT"))
+    endBySignal("SIGINT");
   process.exit(exitCode);
 }

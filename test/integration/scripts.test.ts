@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { connect, type EnsembleClient } from "../../src/client/index.ts";
-import { Lock } from "../../src/recipes/index.ts";
+import { Lock, childrenOf } from "../../src/recipes/index.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { freezeProcess } from "../support/freeze-process.ts";
 import { ScriptSite, UNTIL_FINISHED, endOf, whenQueued } from "./support/script-site.ts";
@@ -86,6 +86,40 @@ describe("lock", () => {
     expect(echo("\uFFFD")).toBe("\uFFFD\n0\n");
   });
 
+  test("refuses to pass on a variable that is not UTF-8, but not the replacement character", () => {
+    const latin1 = String.raw`A=$'\xef\xbf\xbd' X=$'caf\xe9'`;
+    const run = (variables: string, line: string) =>
+      inBash(`env ${variables} "$@" ${line}; echo $?`);
+    const refused = /^ensemble: The variable X is not valid UTF-8.*'env -u'.*\n125\n$/u;
+    const output = run(latin1, "lock /variables -- echo ran");
+    expect(output).toMatch(refused);
+    expect(output).not.toContain("caf");
+    expect(run(String.raw`$'N\xe9=1'`, "run-once /variables -- true")).toContain("N\uFFFD is not");
+    expect(run(latin1, "shell watch /variables -- true")).toContain("X is not valid UTF-8");
+    expect(run(latin1, "run-once /variables --status")).toBe("'/variables' has not run\n0\n");
+    expect(run("X=\uFFFD", "lock /variables -- printenv X")).toBe("\uFFFD\n0\n");
+  });
+
+  test.each(["lock", "elect", "run-once"])("%s dies of SIGINT after its clean-up", async (name) => {
+    const path = `/interrupted-${name}`;
+    const run = site.start(`${name} ${path} --json`, UNTIL_FINISHED);
+    await run.match(/started/u);
+    run.child.kill("SIGINT");
+    expect(await endOf(run)).toEqual([null, expect.stringContaining('"exitCode":130')]);
+    expect(run.child.signalCode).toBe("SIGINT");
+    await client.sync();
+    const lockPath = name === "run-once" ? `${path}/lock` : path;
+    expect(await childrenOf(client, lockPath, {})).toEqual([]);
+  });
+
+  test("exits with the code of a command that handles SIGINT, or has 130 without it", async () => {
+    const run = site.start("lock /handled", `trap 'exit 7' INT; ${UNTIL_FINISHED}`);
+    await run.match(/started/u);
+    run.child.kill("SIGINT");
+    expect(await run.exit).toBe(7);
+    expect(await site.run("lock /handled", "exit 130")).toEqual([130, ""]);
+  });
+
   test("outwaits --timeout while a throttling server answers", async () => {
     const limited = await TestEnsemble.start(1, {
       maxSessionTimeout: 60_000,
@@ -116,7 +150,8 @@ describe("lock", () => {
     const waiting = site.start("lock /signals", "echo ran");
     await whenQueued(client, "/signals", 2);
     waiting.child.kill("SIGINT");
-    expect(await endOf(waiting)).toEqual([130, ""]);
+    expect(await endOf(waiting)).toEqual([null, ""]);
+    expect(waiting.child.signalCode).toBe("SIGINT");
     running.child.kill("SIGUSR1");
     await running.match(/usr1/u);
     running.child.kill("SIGTERM");

@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import type { EnsembleClient } from "../../client/index.ts";
 import { Hold, pauseBeforeRetry, unlessAborted } from "../../recipes/index.ts";
+import { checkVariables } from "../../system/process/index.ts";
 import { GuardedCommand, exitCodeOfSignal } from "../../system/watchdog/index.ts";
 import { connectByFlags } from "../shared/access/connect.ts";
 import { readMs } from "../shared/option-values.ts";
@@ -52,6 +53,7 @@ export class ScriptRun {
     work: (run: ScriptRun) => Promise<number>,
   ): Promise<void> {
     checkCall(call, deps.args);
+    if (call.command.length > 0) checkVariables(deps.env);
     const stopping = new AbortController();
     let run: ScriptRun | undefined;
     deps.onRelayedSignal((signal) => {

@@ -1,5 +1,6 @@
 /** Public API of `system/process/`: the signals, streams, log and engine of this process. */
-export { checkArguments } from "./check-arguments.ts";
+export { checkArguments, checkVariables } from "./check-encoding.ts";
+export { endBySignal } from "./end-by-signal.ts";
 export { findInheritedDescriptors } from "./inherited-descriptors.ts";
 export { onRelayedSignal } from "./relayed-signals.ts";
 export { releaseStreams } from "./release-streams.ts";

@@ -1,22 +1,16 @@
 /** Lets a command say what a signal leaves unfinished. */
-import { exitCodeOfSignal } from "../watchdog/index.ts";
+import { endBySignal } from "./end-by-signal.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
-/**
- * Runs `work`. At a stop signal it calls `say`, and the process still ends at once by that signal,
- * because a shell continues its loop or script after a child that merely exits.
- */
+/** Runs `work`. At a stop signal it calls `say`, and the process still ends at once by it. */
 export async function withLastWords<Result>(
   say: () => void,
   work: () => Promise<Result>,
 ): Promise<Result> {
   const end = (signal: NodeJS.Signals): void => {
     say();
-    process.removeAllListeners(signal);
-    process.kill(process.pid, signal);
-    // A container's first process ignores a signal for which it has no handler.
-    process.exit(exitCodeOfSignal(signal));
+    endBySignal(signal);
   };
   for (const signal of SIGNALS) process.on(signal, end);
   try {

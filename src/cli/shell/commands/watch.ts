@@ -9,6 +9,7 @@ import {
   type WatchEvent,
   type WatchEventType,
 } from "../../../client/index.ts";
+import { checkVariables } from "../../../system/process/index.ts";
 import { stdioWith } from "../../../system/watchdog/index.ts";
 import { readCount } from "../../shared/option-values.ts";
 import { runProgram } from "../run-program.ts";
@@ -48,6 +49,7 @@ export const watch: ShellCommand = {
     const count = args.flags.get("--count");
     const countMax = count === undefined ? Infinity : readCount("--count", count);
     if (countMax === 0) throw wrongValue("--count", "0", "a whole number from 1");
+    if (args.rest.length > 0) checkVariables(deps.env);
     const path = session.resolve(wordAt(args, 0), "/");
     const wanted = { path, recursive: args.flags.has("-R"), countMax, program: args.rest };
     if (isSingle || isScript) {
