@@ -154,7 +154,7 @@ function describeWho({ id, server, ephemerals }: ShownSession): string[] {
   return [
     ...(ephemerals.length === 0 ? [] : [`The session owned ${owned}.`]),
     `Transactions record no user or address. With audit.enable=true, server ${server} has both:`,
-    `grep session=${formatHex(id)} zookeeper_audit.log*`,
+    `grep session=${formatHex(id)} zookeeper_audit*.log*`,
   ];
 }
 
