@@ -1,21 +1,14 @@
 /** `ensemble sessions` with more sessions than one answer holds, whose rates keep changing. */
-import { expect, test, vi } from "vitest";
-import { listClients } from "../../src/admin/actions/list-clients.ts";
+import { expect, test } from "vitest";
 import { bareSession } from "../../src/admin/actions/server-sessions.ts";
-import { registerAdminCommands } from "../../src/cli/admin/command.ts";
-import { SessionPage, formatHex, type ListedSession } from "../../src/wire/index.ts";
-import { runCommands } from "./support/run-commands.ts";
-
-vi.mock("../../src/admin/actions/list-clients.ts", { spy: true });
-vi.mock("../../src/cli/admin/with-ensemble.ts", () => ({
-  withEnsemble: (_flags: unknown, _deps: unknown, work: (scope: object) => unknown) => work({}),
-}));
+import { readSessionPages } from "../../src/cli/admin/read-session-pages.ts";
+import { SessionPage, formatHex } from "../../src/wire/index.ts";
 
 const TOTAL = 1200;
 
-async function list(...flags: string[]): Promise<{ sessions: ListedSession[]; calls: number }> {
+async function list(wanted = Infinity) {
   let calls = 0;
-  vi.mocked(listClients).mockImplementation((_, query, limit) => {
+  const readPage: Parameters<typeof readSessionPages>[0] = (query, limit) => {
     calls += 1;
     const page = new SessionPage({ ...query, limit });
     for (let id = 1; id <= TOTAL; id++) {
@@ -25,10 +18,10 @@ async function list(...flags: string[]): Promise<{ sessions: ListedSession[]; ca
     const notes = { gaps: [], manyWatches: { above: 0, sessions: 0 }, cannotEnd: null };
     const { sessions, next } = page;
     return Promise.resolve({ sessions, next, isComplete: true, ...counts, ...notes });
-  });
-  const words = ["sessions", "--json", "--sort", "requests", ...flags];
-  const { lines } = await runCommands([registerAdminCommands], words);
-  return { ...(JSON.parse(lines.join("")) as { sessions: ListedSession[] }), calls };
+  };
+  const query = { filter: "", sort: "requests", limit: wanted } as const;
+  const { sessions } = await readSessionPages(readPage, query);
+  return { sessions, calls };
 }
 
 test("a ranking of several pages has each session once, the busiest first", async () => {
@@ -39,6 +32,6 @@ test("a ranking of several pages has each session once, the busiest first", asyn
 });
 
 test("the top of a ranking takes one request", async () => {
-  const { sessions, calls } = await list("--limit", "2");
+  const { sessions, calls } = await list(2);
   expect([calls, ...sessions.map(({ perSecond }) => perSecond)]).toEqual([1, 100, 100]);
 });

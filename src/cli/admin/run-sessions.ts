@@ -1,20 +1,15 @@
 /** Runs `sessions`, which lists the sessions of all servers, and `end-session`. */
-import {
-  SESSIONS_AT_ONCE_MAX,
-  findSession,
-  listClients,
-  postAdmin,
-} from "../../admin/actions/index.ts";
-import type { AdminContext } from "../../admin/actions/index.ts";
+import { findSession, listClients, postAdmin } from "../../admin/actions/index.ts";
 import { countOf, formatCount, formatDuration, orDash, wrongValue } from "../../base/index.ts";
 import { escapeLine } from "../../system/index.ts";
-import { formatHex, isRanking, sortSessions } from "../../wire/index.ts";
+import { formatHex } from "../../wire/index.ts";
 import type { ListedSession, SessionOrder } from "../../wire/index.ts";
 import { ExitCode } from "../exit-code.ts";
 import { readCount } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { formatTable } from "../shared/output/table.ts";
+import { readSessionPages } from "./read-session-pages.ts";
 import { withEnsemble, type AdminFlags } from "./with-ensemble.ts";
 
 export interface ListFlags extends AdminFlags {
@@ -35,7 +30,8 @@ export async function runSessions(
 ): Promise<void> {
   const limit = flags.limit === undefined ? Infinity : readCount("--limit", flags.limit);
   const list = await withEnsemble(flags, deps, ({ ensemble }) => {
-    return readPages(ensemble, { filter, sort: flags.sort, limit });
+    const wanted = { filter, sort: flags.sort, limit };
+    return readSessionPages((query, size) => listClients(ensemble, query, size), wanted);
   });
   const output = new Output(flags, deps);
   output.result(list, ({ sessions }) =>
@@ -46,32 +42,6 @@ export async function runSessions(
   for (const gap of list.unknown) output.remark(escapeLine(gap));
   const count = `${formatCount(list.sessions.length)} of ${formatCount(list.total)}`;
   output.remark(`Listed ${count}${list.isComplete ? "" : "; there may be more"}`);
-}
-
-async function readPages(
-  ensemble: AdminContext,
-  { filter, sort, limit }: { filter: string; sort: SessionOrder; limit: number },
-) {
-  // A ranking of several pages would skip sessions, so all are read by their ids and sorted here.
-  const readsAll = isRanking(sort) && limit > SESSIONS_AT_ONCE_MAX;
-  const query = { filter, sort: readsAll ? "session" : sort } as const;
-  const pageSize = Math.min(limit, SESSIONS_AT_ONCE_MAX);
-  // A session that moves between two pages may be on both.
-  const sessions = new Map<string, ListedSession>();
-  const unknown = new Set<string>();
-  let isComplete = true;
-  let total: number;
-  let after: string | null = "";
-  do {
-    const page = await listClients(ensemble, { ...query, after }, pageSize);
-    for (const session of page.sessions) sessions.set(session.id, session);
-    for (const gap of page.gaps) unknown.add(`Server ${gap.servers.join(", ")}: ${gap.unknown}`);
-    isComplete &&= page.isComplete;
-    total = page.total;
-    after = page.next;
-  } while (after !== null && (readsAll || sessions.size < limit));
-  const first = sortSessions(sessions.values(), sort).slice(0, limit);
-  return { sessions: first, total, isComplete, unknown: [...unknown] };
 }
 
 function formatRow(session: ListedSession): string[] {
