@@ -32,7 +32,7 @@ export async function launchedLoader(
   await running;
   return {
     readConfig: () => {
-      if (lastRun.status === "rejected") throw lastRun.reason;
+      if (lastRun.status === "rejected") throw lastRun.reason as Error;
       const config = loadAsItsServer(file, { ...launch, launcher: lastRun.value });
       return { ...config, warnings: [...unread, ...config.warnings] };
     },
