@@ -3,14 +3,14 @@ import { requestRules } from "./argument-rules.ts";
 import { checkArgument, checkOptions, is } from "./arguments.ts";
 import type { Caller } from "./caller.ts";
 import type { ErrorListener, FailureContext, StateListener } from "./client-events.ts";
-import type { RequestOptions } from "./client-options.ts";
+import type { ClientOptions, RequestOptions } from "./client-options.ts";
 import type { SessionState } from "./session/session-request.ts";
 import type { Watcher } from "./session/watch-table.ts";
 import { SideWatch } from "./side-watch.ts";
 import { sessionStates } from "./streams.ts";
 
 /** Returns a client's TLS options, for another connection to its server. Not for users. */
-export let tlsOf: (client: ClientSession) => Caller["tls"];
+export let tlsOf: (client: ClientSession) => ClientOptions["tls"];
 
 /** The base of `EnsembleClient`. */
 export abstract class ClientSession implements AsyncDisposable {
