@@ -51,6 +51,8 @@ export class WriterThread {
       workerData: { descriptor, state: this.#state },
       env: {},
       execArgv: [],
+      // By default it reserves so much address space that a process under `ulimit -v` aborts.
+      resourceLimits: { codeRangeSizeMb: 8 },
       // Otherwise Node.js connects the thread to the streams that it serves.
       stdout: true,
       stderr: true,
