@@ -39,6 +39,7 @@ export interface Alert {
   readonly condition: string;
   /** The line in the notification: a template of Prometheus, with `$ensemble` and `$member`. */
   readonly summary: string;
+  /** A runbook omits `condition`, so this states it too, with its threshold. */
   readonly meaning: string;
   readonly impact: string;
   /** The first step is also in the notification. */

@@ -26,7 +26,7 @@ export function layOutRunbook(runbook: Runbook, style: RunbookStyle): string[] {
     ({ name, example, meaning }) => `${name}=${example};  # ${meaning}`,
   );
   const setUp = [
-    style.text("First set the variables that your platform's commands use.", ""),
+    style.text("First set your platform's variables.", ""),
     style.commands(settings, 0),
   ];
   const places = PLATFORMS.filter(([place]) =>
@@ -41,7 +41,7 @@ export function layOutRunbook(runbook: Runbook, style: RunbookStyle): string[] {
     }),
   ];
   const blocks = [
-    style.text(`Severity: ${severity}. Fires ${formatTrigger(runbook)}.`, ""),
+    style.text(`Severity: ${severity}. Fires ${formatDelay(runbook.minutes)}.`, ""),
     style.heading("Meaning"),
     style.text(runbook.meaning, ""),
     style.heading("Impact"),
@@ -57,9 +57,9 @@ export function layOutRunbook(runbook: Runbook, style: RunbookStyle): string[] {
   return blocks.flatMap((block) => ["", ...block]);
 }
 
-function formatTrigger({ condition, minutes }: Runbook): string {
-  if (minutes === 0) return `immediately: ${condition}`;
-  return `after ${minutes} ${minutes === 1 ? "minute" : "minutes"}: ${condition}`;
+function formatDelay(minutes: number): string {
+  if (minutes === 0) return "immediately";
+  return `after ${minutes} ${minutes === 1 ? "minute" : "minutes"}`;
 }
 
 /** Breaks a paragraph or an item into lines of at most `width` characters. */

@@ -56,13 +56,10 @@ export function formatRunbookPages(): Map<string, string> {
 }
 
 function formatAlertTable(): string {
-  const rows = alertsByUrgency().map(({ name, severity, minutes, condition }) => {
-    const delay = minutes === 0 ? "immediately" : `${minutes} min`;
-    return `| [${name}](${name}.md) | ${severity} | ${delay} | ${condition} |`;
-  });
-  return ["| Alert | Severity | After | Condition |", "| --- | --- | --- | --- |", ...rows].join(
-    "\n",
+  const rows = alertsByUrgency().map(
+    ({ name, severity, condition }) => `| [${name}](${name}.md) | ${severity} | ${condition} |`,
   );
+  return ["| Alert | Severity | Condition |", "| --- | --- | --- |", ...rows].join("\n");
 }
 
 /** Returns all alerts, the critical ones first. */

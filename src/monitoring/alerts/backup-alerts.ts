@@ -22,7 +22,8 @@ const notArchived: Alert = {
   condition: "an archiver is down, disconnected, or more than a minute behind",
   summary: "New transactions of $ensemble are not archived",
   meaning:
-    "The archiver is down, is disconnected from the ensemble, or cannot write to the archive.",
+    "The archiver is down, disconnected from the ensemble, or more than a minute behind, as " +
+    "when it cannot write to the archive.",
   impact:
     "Clients are not affected, but recent changes are not backed up, so the RPO grows. The " +
     "archive gets a gap if the outage outlasts the leader's log retention.",
@@ -54,7 +55,9 @@ const writesFail: Alert = {
   minutes: 0,
   condition: "the store fails an archiver's writes, and the archive is more than 20 s behind",
   summary: "The store does not take the new transactions of $ensemble",
-  meaning: "The store refuses an upload, or does not confirm it. The archiver keeps retrying.",
+  meaning:
+    "The store refuses an upload, or does not confirm it, and the archive is more than 20 s " +
+    "behind. The archiver keeps retrying.",
   impact: "The RPO grows. After ten minutes, the critical alert `EnsembleNotArchived` follows.",
   diagnosis: [lastError],
   mitigation: [
@@ -105,7 +108,9 @@ const archiveOrphaned: Alert = {
   minutes: 5,
   condition: "an Ensemble does not continue an archive of its name",
   summary: "{{ $labels.object }} may serve empty or old data",
-  meaning: "It started without restoring that archive, or another cluster archives under its name.",
+  meaning:
+    "An Ensemble started without restoring an archive of its name, or another cluster archives " +
+    "under that name.",
   impact: "Clients may act on missing data. The next bootstrap stops until an archive is chosen.",
   diagnosis: [
     {

@@ -74,8 +74,8 @@ const sessionsExpire: Alert = {
   condition: "many sessions expired in ten minutes",
   summary: "{{ $value }} sessions of $ensemble have expired in ten minutes",
   meaning:
-    "Expired sessions exceed ten plus 10 % of open sessions. Their clients sent no heartbeat " +
-    "within the session timeout.",
+    "In ten minutes, more than ten plus 10 % of the open sessions expired. Their clients sent " +
+    "no heartbeat within the session timeout.",
   impact: "These clients have lost their ephemeral znodes, and so their locks and registrations.",
   diagnosis: [
     {

@@ -93,9 +93,9 @@ const quotaNearlyUsed: Alert = {
   condition: "a quota is more than 90 % used",
   summary: "{{ $labels.path }} in $ensemble uses {{ $value | humanizePercentage }} of its quota",
   meaning:
-    "A subtree is close to its znode or byte quota. The `path` label names it, and `key` its " +
-    "top-level znode. The commands here use `/app` as an example. A tenant's quota raises " +
-    "EnsembleTenantQuotaNearlyUsed instead.",
+    "A subtree has used more than 90 % of its znode or byte quota. The `path` label names it, " +
+    "and `key` its top-level znode. The commands here use `/app` as an example. A tenant's " +
+    "quota raises EnsembleTenantQuotaNearlyUsed instead.",
   impact:
     "With a hard quota and `enforceQuota=true`, writes above the quota fail. Otherwise the " +
     "servers only log them. As in ZooKeeper, a hard limit replaces the soft one.",
@@ -132,9 +132,9 @@ const counterRunsOut: Alert = {
     "{{ $labels.path }} in $ensemble has used {{ $value | humanizePercentage }} of its sequence " +
     "numbers",
   meaning:
-    "Each znode counts the children ever created under it, and numbers sequential children from " +
-    "that counter. The limit is 2,147,483,647, or 25 days at 1,000 creates per second. The " +
-    "`path` label names the znode. The commands here use `/queue` as an example.",
+    "The znode in the `path` label has used 80 % of its sequence numbers, or will run out " +
+    "within two weeks. Every child ever created under it counts towards the limit of " +
+    "2,147,483,647. The commands here use `/queue` as an example.",
   impact:
     "None until the counter runs out. From then on, every sequential child gets the same " +
     "number, or fails with `NodeExists`: a queue stops, and a lock loses its order. Other " +

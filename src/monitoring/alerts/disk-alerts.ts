@@ -37,7 +37,8 @@ const diskFull: Alert = {
   minutes: 1,
   condition: "a member's disk is full",
   summary: "The disk of member $member of $ensemble is full",
-  meaning: "The member cannot write its transaction log. It resumes when space is available.",
+  meaning:
+    "The member's disk is too full for its transaction log. It resumes when space is available.",
   impact:
     "The member acknowledges no writes. The others continue while they are a majority, but disks " +
     "of the same size fill at about the same time.",

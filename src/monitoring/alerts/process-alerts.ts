@@ -12,9 +12,9 @@ const memoryRunsOut: Alert = {
   condition: "a member uses more than 85 % of its memory or heap",
   summary: "Member $member of $ensemble uses {{ $value | humanizePercentage }} of its memory",
   meaning:
-    "The process is near the memory limit of its container or machine. Most of that memory " +
-    "is usually data, which lives outside the JavaScript heap. With the label `area=heap`, " +
-    "the heap is nearly full instead. It holds sessions, connections and watches.",
+    "The process uses more than 85 % of its container's or machine's memory, usually for data. " +
+    "With the label `area=heap`, the JavaScript heap is that full instead. It holds sessions, " +
+    "connections and watches, but no data.",
   impact:
     "At the limit the member is OOM-killed. All members hold the same data, so all may follow.",
   diagnosis: [
@@ -48,8 +48,8 @@ const dataFillsMemory: Alert = {
   condition: "data memory usage has reached 80 % of its limit",
   summary: "$ensemble uses {{ $value | humanizePercentage }} of its data memory limit",
   meaning:
-    "Every member holds all data in memory. The leader limits the data to what fits into the " +
-    "smallest voter, and it is near that limit. Sessions and watches count too.",
+    "The leader limits the data to what fits into the smallest voter's memory, and 80 % of that " +
+    "is used. Sessions and watches count too.",
   impact:
     "At the limit, writes that add data fail with `QuotaExceeded`. Reads, deletions, " +
     "sessions and locks still work.",
@@ -96,7 +96,7 @@ const filesRunOut: Alert = {
   condition: "a member uses more than 80 % of its file descriptors",
   summary:
     "Member $member of $ensemble uses {{ $value | humanizePercentage }} of its file descriptors",
-  meaning: "The process is near its limit of open files. Each connection takes one.",
+  meaning: "The process uses more than 80 % of its file descriptors. Each connection takes one.",
   impact: "Near the limit the member rejects new clients. It reserves 128 file descriptors.",
   diagnosis: [
     { text: "See which addresses hold many connections.", ...doctor },

@@ -62,7 +62,7 @@ const noSpareVoter: Alert = {
   minutes: 5,
   condition: "one more failure stops an ensemble of three or more voters",
   summary: "One more failure stops $ensemble",
-  meaning: "So many voters are down or behind that only a bare majority is left.",
+  meaning: "Of three or more voters, so many are down or behind that only a bare majority is left.",
   impact:
     "Clients are served, but the next failure or restart is an outage. Do not restart members " +
     "or drain their nodes now.",
@@ -142,8 +142,8 @@ const leaderFlaps: Alert = {
   condition: "more than three leader changes, or four rejoins of one member, in 30 minutes",
   summary: "$ensemble has had {{ $value }} leader changes or rejoins of one member in 30 minutes",
   meaning:
-    "The leader changes frequently, or a member keeps dropping out and rejoining. Leadership " +
-    "transfers and rolling restarts do not fire this alert.",
+    "In 30 minutes, the leader changed more than three times, or a member rejoined more than " +
+    "four times. Leadership transfers and rolling restarts do not fire this alert.",
   impact: "Each election pauses all requests. A member that drops out may disconnect its clients.",
   diagnosis: [
     { text: "See which member rejoins, and why.", ...status },

@@ -27,8 +27,8 @@ const quotaNearlyUsed: Alert = {
   summary:
     "Tenant {{ $labels.tenant }} in $ensemble uses {{ $value | humanizePercentage }} of its quota",
   meaning:
-    `A tenant is close to its znode or byte quota. ${LABEL} The commands here use ` +
-    "`/app` as its path.",
+    "The tenant in the `tenant` label has used more than 90 % of its znode or byte quota. The " +
+    "commands here use `/app` as its path.",
   impact:
     "At the quota, the tenant's writes that add znodes or bytes fail with `QuotaExceeded`. " +
     "Reads, deletions and other tenants are not affected.",
@@ -65,7 +65,9 @@ const throttled: Alert = {
   minutes: 10,
   condition: "a rate limit delays more than 10 % of a tenant's requests",
   summary: "A rate limit in $ensemble delays the requests of tenant {{ $labels.tenant }}",
-  meaning: `A tenant sends more requests or bytes to one member than its limits allow. ${LABEL}`,
+  meaning:
+    "A rate limit on one member delays more than 10 % of a tenant's requests. The `tenant` " +
+    "label names the tenant.",
   impact: "The tenant's requests wait, so its latency rises. Other tenants are not affected.",
   diagnosis: [
     {
@@ -120,7 +122,7 @@ const grantRefused: Alert = {
   minutes: 15,
   condition: "a grant in `spec.tenancy` is faulty",
   summary: "{{ $labels.object }} has a faulty grant",
-  meaning: "The operator has refused a new grant, or the edit of one.",
+  meaning: "The operator has refused a new or edited grant in `spec.tenancy`.",
   impact: "That tenant is not created, or stays as it was. All other grants take effect.",
   diagnosis: [
     {
