@@ -8,6 +8,7 @@ import { build, type Plugin, type RolldownOutput } from "rolldown";
 import { minifySync } from "rolldown/utils";
 import { manifest } from "../../src/system/installation.ts";
 import { programOptions } from "./bundle-options.ts";
+import { constantBindings } from "./constant-bindings.ts";
 import { copyPackages, findCopiedPackages } from "./copy-packages.ts";
 import { joinParts } from "./join-parts.ts";
 import { ROOT, isPackageFile } from "./module-ids.ts";
@@ -106,7 +107,7 @@ async function bundlePrograms(dist: string): Promise<void> {
   const built = await build({
     ...PROGRAMS,
     preserveEntrySignatures: "allow-extension",
-    plugins: [...PROGRAMS.plugins, takeOnlyNamedBuiltins, shrinkPackages],
+    plugins: [...PROGRAMS.plugins, takeOnlyNamedBuiltins, shrinkPackages, constantBindings],
     // Rolldown's own pass would print the shrunk parts at length again.
     output: { ...output, ...(await joinParts(PROGRAMS)), minify: false },
   });
