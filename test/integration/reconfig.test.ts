@@ -13,8 +13,9 @@ import {
   layOutReconfigurable,
   reconfigure,
   startListing,
+  whenWaiting,
 } from "../support/ensemble/reconfiguration.ts";
-import type { LogRecord, TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 import { Workload } from "./support/workload.ts";
 import { findViolations } from "./support/write-history.ts";
@@ -36,15 +37,6 @@ async function join(ensemble: TestEnsemble, id: number, ids: readonly number[]):
   await whenWaiting(ensemble, id, ids);
   await (await ensemble.client(ids)).reconfigure({ add: [ensemble.serverLine(id)] });
   await ensemble.whenServing(id);
-}
-
-/** Waits until one of the members `ids` has told its log that server `id` asks to learn. */
-async function whenWaiting(ensemble: TestEnsemble, id: number, ids: readonly number[]) {
-  const isWaiting = ({ message, sid }: LogRecord): boolean =>
-    message.startsWith("A non-member server is waiting") && Number(sid) === id;
-  await eventually(`server ${id} waits`, () =>
-    ids.some((one) => ensemble.log(one).some(isWaiting)),
-  );
 }
 
 async function failureOf(client: EnsembleClient, change: MembershipChange, fromVersion = -1n) {

@@ -167,7 +167,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     const sharing = { accounts: this.accounts, scheduler: this.scheduler, hold: this.#hold };
     const parts = { replica, sessions, inheritance, clientMemory };
     const writeStopFile = writeStopFileOf(config.incarnation);
-    const router = new RequestRouter({ ...options, ...parts, ...sharing, writeStopFile });
+    const settings = { writeStopFile, hasObserverMasters: config.observerMasterPort !== null };
+    const router = new RequestRouter({ ...options, ...parts, ...sharing, ...settings });
     const catchUp = (synced: () => void): void => router.catchUp(synced);
     this.#router = router;
     const rounds = new ReadRounds({ catchUp, schedule: () => replica.schedule() });

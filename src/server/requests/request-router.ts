@@ -55,6 +55,7 @@ export interface RequestRouterOptions {
   readonly limitedLog: RateLimitedLog;
   readonly metrics: ServerMetrics;
   readonly writeStopFile?: string | undefined;
+  readonly hasObserverMasters: boolean;
 }
 
 /** Bytes of xid and type. */
@@ -84,12 +85,12 @@ export class RequestRouter {
     this.#options = options;
     this.#ttlNodes = new TtlNodeWarnings(options.logger);
     this.#prepareTimer = new SampledTimer(() => options.clock.monotonicMs());
-    const { replica, sessions, clock, logger } = options;
+    const { replica, sessions } = options;
     const resume = (submission: Submission, owner: number): void => {
       this.#lead(submission, owner, false);
     };
     this.writeStop = new WriteStop(replica, options.writeStopFile);
-    this.#reconfig = new WaitingReconfig({ replica, clock, logger, resume });
+    this.#reconfig = new WaitingReconfig({ ...options, resume });
     this.relay = new ObserverRelay({
       replica,
       sessions,
@@ -308,7 +309,7 @@ export class RequestRouter {
   /** Makes a transaction of a request, and proposes it. Returns its zxid, if there is one. */
   #lead(submission: Submission, owner: number, mayWait = true): bigint | undefined {
     const { sessionId, cxid, type, body, authInfo } = submission;
-    this.#reconfig.endFor(sessionId);
+    this.#reconfig.endFor(sessionId, owner);
     const { replica, clock, metrics } = this.#options;
     const { leader } = replica.peer;
     const { sessions } = this.#options;
@@ -366,7 +367,7 @@ export class RequestRouter {
   ): bigint | undefined {
     const { replica } = this.#options;
     if (type === OpCode.sync) {
-      this.#reconfig.endFor(sessionId);
+      this.#reconfig.endFor(sessionId, link);
       replica.peer.leader?.syncLearner(link);
       replica.schedule();
     } else if (isWriteOp(type, true) || isSessionOp(type)) {

@@ -5,6 +5,9 @@
  * Only voters that are running are waited for, and at most for `initLimit`. The request then takes
  * the usual way, so it fails if the new configuration would have no quorum. Other sessions are
  * served meanwhile. Anything further of its own session ends the wait, which keeps their order.
+ *
+ * So does anything further from a ZooKeeper server that has forwarded it. That server expects all
+ * its requests to commit in order, and answers none again once one has overtaken another.
  */
 import type { Clock, Logger } from "../../base/index.ts";
 import type { PrepareRequest } from "../../tree/index.ts";
@@ -13,7 +16,9 @@ import type { Submission } from "../clients/pending-requests.ts";
 import type { Replica } from "../replica/replica.ts";
 
 export interface WaitingReconfigOptions {
-  readonly replica: Pick<Replica, "joiners" | "authorisedConfig">;
+  readonly replica: Pick<Replica, "joiners" | "authorisedConfig" | "peer">;
+  /** Whether followers forward the requests of observers, which may be ZooKeeper servers. */
+  readonly hasObserverMasters: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Proposes the request, without another wait. */
@@ -55,9 +60,12 @@ export class WaitingReconfig {
     return true;
   }
 
-  /** Call before anything is proposed or answered for a session. */
-  endFor(sessionId: bigint): void {
-    if (this.#held?.submission.sessionId === sessionId) this.#end(this.#held);
+  /** Call before anything is proposed or answered for a session, with the request's owner. */
+  endFor(sessionId: bigint, owner: number): void {
+    const held = this.#held;
+    if (held === undefined) return;
+    const isBehind = owner === held.owner && this.#mayCarryZooKeeper(owner);
+    if (isBehind || sessionId === held.submission.sessionId) this.#end(held);
   }
 
   /** Returns the request of a session that moves, which the caller must answer. */
@@ -81,6 +89,14 @@ export class WaitingReconfig {
   event(event: PeerEvent): void {
     const isLinkLost = event.kind === "learner-lost" && event.link === this.#held?.owner;
     if (isLinkLost || (event.kind === "role" && !event.serving)) this.#held = undefined;
+  }
+
+  #mayCarryZooKeeper(owner: number): boolean {
+    const { replica, hasObserverMasters } = this.#options;
+    for (const { link, supports } of replica.peer.leader?.learners() ?? []) {
+      if (link === owner) return hasObserverMasters || !supports.isEnsemble;
+    }
+    return false;
   }
 
   #end({ submission, owner }: Held): void {

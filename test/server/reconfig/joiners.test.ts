@@ -32,8 +32,10 @@ function open(settings: object = {}, isAuthenticated = false) {
   const resumed: number[] = [];
   const asked = { next: configOf(1, 2, 3, 4), isInvitation: false };
   const reconfig = new WaitingReconfig({
+    hasObserverMasters: "observerMasterPort" in settings,
     replica: {
       joiners,
+      peer: { leader: { learners: () => learners } } as never,
       authorisedConfig: ({ authInfo }) => (authInfo.length > 0 ? asked : undefined),
     },
     ...{ clock, logger: nullLogger },
@@ -171,10 +173,26 @@ describe("A reconfiguration that adds a voter", () => {
 
   test("is not overtaken by its own session", () => {
     const { reconfig, resumed } = waiting();
-    reconfig.endFor(8n);
+    reconfig.endFor(8n, 4);
     expect(resumed).toEqual([]);
-    reconfig.endFor(9n);
+    reconfig.endFor(9n, 5);
     expect([resumed, reconfig.isOn]).toEqual([[7], false]);
+  });
+
+  test.each([
+    ["a ZooKeeper server", false, {}, [7]],
+    ["an observer master", true, { observerMasterPort: 2191 }, [7]],
+    ["an Ensemble server", true, {}, []],
+  ])("keeps the order of other sessions as %s needs it", (_, isEnsemble, settings, expected) => {
+    const { learners, ask, reconfig, resumed } = open(settings);
+    const supports = { isEnsemble } as Learner["supports"];
+    learners.add(learner({ waitsAs: 4n }));
+    for (const link of [4, 5]) learners.add(learner({ link, sid: BigInt(link - 2), supports }));
+    expect(ask()).toBe(true);
+    reconfig.endFor(8n, 5);
+    expect(resumed).toEqual([]);
+    reconfig.endFor(8n, 4);
+    expect(resumed).toEqual(expected);
   });
 
   test("fails when its session moves, so that the move record follows no new leader", () => {

@@ -7,8 +7,8 @@ import type { EnsembleConfig, MembershipChange } from "../../../src/client/index
 import type { ServerRole } from "../../../src/wire/index.ts";
 import { eventually } from "../eventually.ts";
 import { formatZooCfg, type ZooCfg } from "./member-layout.ts";
-import type { ProgramOptions } from "./programs.ts";
-import { TestEnsemble } from "./test-ensemble.ts";
+import type { Program, ProgramOptions } from "./programs.ts";
+import { TestEnsemble, type LogRecord } from "./test-ensemble.ts";
 
 const RECONFIGURABLE: ZooCfg = {
   reconfigEnabled: true,
@@ -38,12 +38,22 @@ export async function startListing(
   id: number,
   ids: readonly number[],
   roles: Record<number, ServerRole> = {},
+  program: Program = ensemble.programOf(id),
 ): Promise<void> {
   const { dataFolder, zooCfgPath } = ensemble.member(id);
   const lines = ids.map((listed) => `${ensemble.serverLine(listed, roles[listed])}\n`);
   const settings = formatZooCfg({ ...ensemble.config, dataDir: dataFolder });
   await writeFile(zooCfgPath, settings + lines.join(""));
-  await ensemble.startServer(id);
+  await ensemble.startServer(id, { program });
+}
+
+/** Waits until one of the members `ids` has told its log that server `id` asks to learn. */
+export async function whenWaiting(ensemble: TestEnsemble, id: number, ids: readonly number[]) {
+  const isWaiting = ({ message, sid }: LogRecord): boolean =>
+    message.startsWith("A non-member server is waiting") && Number(sid) === id;
+  await eventually(`server ${id} waits`, () =>
+    ids.some((one) => ensemble.log(one).some(isWaiting)),
+  );
 }
 
 /** Reconfigures through one of the servers `ids`, as soon as that is possible. */
