@@ -4,6 +4,7 @@ export { detectTls } from "./detect-tls.ts";
 export type { Environment } from "./environment.ts";
 export { KnownAddresses } from "./known-addresses.ts";
 export { loadTls } from "./load-tls.ts";
+export { mergeRuns } from "./merge-runs.ts";
 export { findMount, parseMounts } from "./mount-table.ts";
 export { ANSWER_BYTES_MAX, readAnswer, readStream } from "./read-stream.ts";
 export { SortedRecords } from "./sorted-records.ts";

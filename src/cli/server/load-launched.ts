@@ -2,6 +2,7 @@
 import { generalWarning, loadAsItsServer } from "../../config/index.ts";
 import type { Launch, LauncherResult, ServerConfig } from "../../config/index.ts";
 import { imageVariables } from "../../container/image-variables.ts";
+import { mergeRuns } from "../../system/index.ts";
 import { runLauncherScripts } from "./run-launcher-scripts.ts";
 
 /** How long the scripts of `zkServer.sh` may take. */
@@ -11,7 +12,7 @@ const SCRIPTS_AT_RELOAD_MS = 4000;
 export interface LaunchedLoader {
   /** Uses the last run of the launcher's scripts. @throws ConfigError, also if that run failed. */
   readonly readConfig: () => ServerConfig;
-  /** Runs the scripts again, after all earlier runs. */
+  /** Runs the scripts again. Calls during a run share the next one. */
   readonly prepareReload: () => Promise<void>;
 }
 
@@ -28,14 +29,13 @@ export async function launchedLoader(
   const run = async (timeoutMs: number): Promise<void> => {
     [lastRun] = await Promise.allSettled([runLauncherScripts(env, timeoutMs)]);
   };
-  let running = run(SCRIPTS_AT_START_MS);
-  await running;
+  await run(SCRIPTS_AT_START_MS);
   return {
     readConfig: () => {
       if (lastRun.status === "rejected") throw lastRun.reason as Error;
       const config = loadAsItsServer(file, { ...launch, launcher: lastRun.value });
       return { ...config, warnings: [...unread, ...config.warnings] };
     },
-    prepareReload: () => (running = running.then(() => run(SCRIPTS_AT_RELOAD_MS))),
+    prepareReload: mergeRuns(() => run(SCRIPTS_AT_RELOAD_MS)),
   };
 }

@@ -3,6 +3,7 @@
  * and in ZooKeeper's protocol the change of an ACL has none. Only a request per node shows that.
  */
 import { hasCode, mapInBatches, type EnsembleClient } from "../../client/index.ts";
+import { mergeRuns } from "../../system/index.ts";
 import { joinPath } from "../../wire/index.ts";
 import { inAnySession, isRefusal, orNull } from "../retry.ts";
 import { isSameVersion, type CachedTree } from "./cached-tree.ts";
@@ -28,21 +29,12 @@ export class CacheAudit {
   /** The paths that the steps of the present round have yet to cover. */
   #due: string[] = [];
   #sinceStepMs = 0;
-  #lastPass = Promise.resolve();
-  /** A pass that has not begun, and so can serve all callers until then. */
-  #nextPass: Promise<void> | null = null;
+
+  /** Covers all nodes, with requests that are sent after the call. */
+  readonly pass = mergeRuns(() => this.#compareAll(this.#paths()));
 
   constructor(subject: Subject) {
     this.#subject = subject;
-  }
-
-  /** Covers all nodes, with requests that are sent after the call. */
-  pass(): Promise<void> {
-    this.#nextPass ??= this.#lastPass = this.#lastPass.then(() => {
-      this.#nextPass = null;
-      return this.#compareAll(this.#paths());
-    });
-    return this.#nextPass;
   }
 
   /** Covers the next nodes, if a step is due. `waitedMs` have passed since the last call. */
