@@ -4,7 +4,7 @@
  */
 import { basename, dirname, join } from "node:path";
 import { EnsembleError, errnoOf, hashText } from "../base/index.ts";
-import { ConfigError, generalWarning, isSecretSetting, readLaunch } from "../config/index.ts";
+import { ConfigError, generalWarning, isSecretSetting } from "../config/index.ts";
 import { JAAS_KEY, parseProperties, parseServerConfig, readTextFile } from "../config/index.ts";
 import type { ConfigSource, ConfigWarning, ServerConfig } from "../config/index.ts";
 import { formatProperty } from "../config/keys/index.ts";
@@ -31,6 +31,7 @@ import { choiceOf, chooseImage, type ChosenImage, type ImageChoice } from "./cho
 import { Draft, wrongVariable } from "./draft.ts";
 import { checkMissingData } from "./missing-data.ts";
 import { findRecovered } from "./recovered.ts";
+import { RememberedFiles } from "./remember-files.ts";
 import { checkRunningAlone, hasTakenPart } from "./run-alone.ts";
 import { formatStartNote, hasStartedAsMember, startNoteFile } from "./start-note.ts";
 
@@ -84,8 +85,9 @@ export async function prepareContainer(
   const text = ownText ?? formatLines(draft);
   const lines = new Map(parseProperties(text, file).map(({ key, value }) => [key, value]));
   const isStart = choice.changesData === undefined;
+  const launchFiles = new RememberedFiles();
   const readFlags = (): ReturnType<typeof withFallbacks> =>
-    withFallbacks(readLaunch(file, env, [], { isServer: isStart }), draft, lines, image.title);
+    withFallbacks(launchFiles.readLaunch(file, env, isStart), draft, lines, image.title);
   const { source, fallbacks } = readFlags();
 
   const dataDir = lines.get("dataDir") ?? chosen.dataDir;
@@ -141,10 +143,7 @@ export async function prepareContainer(
     write(join(dataDir, OPEN_ROOT_NAME), "", false);
   }
   const hasSecret = [...lines].some(([key, value]) => isSecretSetting(key, value));
-  for (const [path, content] of newFiles) {
-    if (readTextFile(path, "properties") === content) continue;
-    write(path, content, path === jaas || (path === file && hasSecret));
-  }
+  writeChanged(newFiles, (path) => path === jaas || (path === file && hasSecret));
   return { ...prepared, written: [...newFiles.keys()] };
 }
 
@@ -260,6 +259,15 @@ function checkMember(draft: Draft, config: ServerConfig, storedId: string | null
     throw wrongVariable(name, expected, id);
   }
   return [generalWarning("launcher", `${name}: has no effect: ${idFile} has a different id`)];
+}
+
+function writeChanged(
+  files: ReadonlyMap<string, string>,
+  isSecret: (file: string) => boolean,
+): void {
+  for (const [file, content] of files) {
+    if (readTextFile(file, "properties") !== content) write(file, content, isSecret(file));
+  }
 }
 
 function write(file: string, content: string, isSecret: boolean): void {

@@ -1,5 +1,6 @@
 /** The commands of the image, and the compose file, as processes on this machine. */
-import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, chmodSync, existsSync, mkdirSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CORE_SCHEMA, load, mergeTag } from "js-yaml";
 import { expect, onTestFinished, test } from "vitest";
@@ -141,6 +142,44 @@ test("a reload reads java.env again, and flags that need a shell stop a reload a
   const started = await root.exec("/usr/local/bin/zkServer.sh", "start-foreground");
   expect(started).toMatchObject({ ...refusal, exitCode: 2 });
 });
+
+test.runIf(process.getuid?.() === 0)(
+  "a server that has dropped root reloads with the flags that only root can read",
+  async () => {
+    const [port = 0] = await findFreePorts(1);
+    const folder = temporaryFolder();
+    chmodSync(folder, 0o755);
+    const root = await ImageRoot.layOut(folder, {
+      ENSEMBLE_DROP_ROOT: "true",
+      ZOO_ADMINSERVER_ENABLED: "false",
+      ZOO_SERVERS: "",
+      ZOO_CFG_EXTRA: `clientPort=${port} clientPortAddress=127.0.0.1`,
+    });
+    const script = root.pathOf("/conf/java.env");
+    writeFileSync(script, "JVMFLAGS=-Dzookeeper.superUser=me", { mode: 0o600 });
+    const server = await root.start(port);
+    onTestFinished(() => server.kill());
+    await waitUntilServing([server]);
+    expect(readFileSync(server.logPath, "utf8")).toContain("Dropped root privileges");
+    const reload = () => root.exec("/usr/local/bin/ensemble", "reload");
+    const stale = "java.env: only root can read it, and it may have changed";
+
+    // A lost or changed superUser would be listed as waiting for a restart.
+    const unchanged = await reload();
+    expect([unchanged.stdout, unchanged.stderr.includes(stale)]).toEqual(["Reloaded\n", false]);
+    writeFileSync(script, "JVMFLAGS=-Dzookeeper.superUser=other");
+    const changed = await reload();
+    expect([changed.stdout, changed.stderr.includes(stale)]).toEqual(["Reloaded\n", true]);
+    chmodSync(script, 0o644);
+    const opened = await reload();
+    expect(opened.stdout).toContain("need a restart: superUser");
+    expect(opened.stderr).not.toContain(stale);
+    // The server has never seen this file.
+    writeFileSync(root.pathOf("/conf/flags"), "-Xmx1g", { mode: 0o600 });
+    writeFileSync(script, `JVMFLAGS=@${root.pathOf("/conf/flags")}`);
+    expect(await reload()).toMatchObject({ exitCode: 1 });
+  },
+);
 
 test("the health check reaches a server that has only a port for TLS", async () => {
   const [port = 0] = await findFreePorts(1);

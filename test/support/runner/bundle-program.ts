@@ -3,7 +3,7 @@
  * quarter of the time that the sources take. It lies outside the checkout, so `dist/` is untouched,
  * and a test never runs an outdated build.
  */
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { buildPage } from "../../../scripts/build/build-page.ts";
@@ -18,6 +18,8 @@ export async function setup(): Promise<void> {
 /** Returns the entry point of a new bundle, which is removed when this process ends. */
 export async function bundleProgram(): Promise<string> {
   const root = mkdtempSync(join(tmpdir(), "ensemble-program-"));
+  // A server that drops root loads its modules as another user.
+  chmodSync(root, 0o755);
   process.once("exit", () => rmSync(root, { recursive: true, force: true, maxRetries: 3 }));
   for (const name of ["package.json", "node_modules", "manifests", "docs"]) {
     symlinkSync(resolve(name), join(root, name));
