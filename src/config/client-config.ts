@@ -6,6 +6,7 @@ import { readClientFile, readClientFlags, readKafkaTlsFile } from "./client-entr
 import { ClientProperties } from "./client-properties.ts";
 import { ConfigError } from "./config-error.ts";
 import { readTextFile } from "./read-text-file.ts";
+import { refuseJavaSecurity } from "./security/java-security.ts";
 import type { StoreSettings, TlsSettings } from "./security/port-tls.ts";
 import { FILE_KEY, jaasPathOf, kerberosModuleOf } from "./security/sasl-settings.ts";
 import { readCiphers, readStore, readVersions, type StoreName } from "./security/tls-settings.ts";
@@ -62,10 +63,7 @@ const NO_REVOCATION = "false, because this client cannot check revocation";
 const UNSUPPORTED: Readonly<Record<string, string>> = {
   "ssl.crl": NO_REVOCATION,
   "ssl.ocsp": NO_REVOCATION,
-  "com.sun.net.ssl.checkRevocation": NO_REVOCATION,
   "ssl.context.supplier.class": "key and trust stores, because Java classes cannot be loaded",
-  "jdk.tls.client.protocols": "zookeeper.ssl.enabledProtocols instead",
-  "jdk.tls.client.cipherSuites": "zookeeper.ssl.ciphersuites instead",
 };
 
 /** @throws ConfigError, also for a security setting that cannot be applied. */
@@ -92,7 +90,10 @@ export function loadClientConfig(needs: ClientConfigOptions): ClientConfig {
     : "zookeeper.sasl.client is false";
   const warnings: string[] = [];
   const read = (): ClientLogin | null => readLogin(values, warnings);
-  const login = isOn && !needs.hasLogin ? read() : values.skip(reason, read);
+  const logsIn = isOn && !needs.hasLogin;
+  const login = logsIn ? read() : values.skip(reason, read);
+  const features = { serves: false, logsIn, acceptsTls: false, dialsTls: tls !== null };
+  refuseJavaSecurity({ properties: entries }, features, readTextFile);
   return { tls, login, warnings: [...warnings, ...values.unused()] };
 }
 

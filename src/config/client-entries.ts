@@ -3,6 +3,7 @@ import { ConfigError } from "./config-error.ts";
 import { CLIENT_VARIABLES, withFlagFiles, wordsOfVariable } from "./launch/launch-variables.ts";
 import { findUnclearFlags } from "./launch/unclear-flags.ts";
 import { readTextFile } from "./read-text-file.ts";
+import { isJavaRestriction } from "./security/java-restrictions.ts";
 import { sortWords } from "./syntax/jvm-flags.ts";
 import { parseProperties, type Property } from "./syntax/properties.ts";
 
@@ -17,7 +18,7 @@ export interface ClientEntry extends Property {
 export const CLIENT_ONLY_VARIABLE = "CLIENT_JVMFLAGS";
 
 /** The keys of TLS and of logins. */
-export const CLIENT_SECURITY_KEY =
+const CLIENT_SECURITY_KEY =
   /^(?:zookeeper\.(?:ssl|sasl|client\.secure)|java\.security\.(?:auth|krb5)|javax\.net\.ssl)\b/u;
 
 const KAFKA_HOST_CHECK = "zookeeper.ssl.endpoint.identification.algorithm";
@@ -37,6 +38,10 @@ const KAFKA_KEYS: ReadonlyMap<string, string> = new Map([
   ),
 ]);
 
+export function isClientSecurityKey(key: string): boolean {
+  return CLIENT_SECURITY_KEY.test(key) || isJavaRestriction(key);
+}
+
 /** Returns the system properties. @throws ConfigError if one of TLS or of a login may be lost. */
 export function readClientFlags(
   variable: (name: string) => string | undefined,
@@ -44,7 +49,7 @@ export function readClientFlags(
 ): ClientEntry[] {
   const given = names.flatMap((name) => wordsOfVariable(name, variable(name)));
   const words = withFlagFiles(given, readTextFile);
-  const [unclear] = findUnclearFlags(words, (key) => CLIENT_SECURITY_KEY.test(key));
+  const [unclear] = findUnclearFlags(words, isClientSecurityKey);
   if (unclear !== undefined) throw unclear;
   return sortWords(words).properties.map(({ origin = "", ...rest }) => ({ ...rest, origin }));
 }

@@ -3,7 +3,7 @@
  * others can be reported as having no effect.
  */
 import { nearestName } from "../base/index.ts";
-import { CLIENT_ONLY_VARIABLE, CLIENT_SECURITY_KEY, type ClientEntry } from "./client-entries.ts";
+import { CLIENT_ONLY_VARIABLE, isClientSecurityKey, type ClientEntry } from "./client-entries.ts";
 import { ConfigError } from "./config-error.ts";
 import type { Property } from "./syntax/properties.ts";
 
@@ -11,7 +11,7 @@ import type { Property } from "./syntax/properties.ts";
 const PREFIX = "zookeeper.";
 
 /** Anything else may be a piece of a password, so messages leave it out. */
-const usualKey = /^(?:zookeeper|javax?|jute|ssl|sasl|client)\.[\w.]+$/iu;
+const usualKey = /^(?:zookeeper|javax?|jdk|jute|ssl|sasl|client)\.[\w.]+$/iu;
 
 export class ClientProperties {
   readonly #files: readonly string[];
@@ -89,7 +89,7 @@ export class ClientProperties {
     const empty = this.#files.filter((file) => !this.#entries.some((one) => one.origin === file));
     const unused = this.#entries.filter((entry) => {
       if (this.#used.has(entry) || isShared(entry)) return false;
-      return entry.line > 0 || CLIENT_SECURITY_KEY.test(entry.key);
+      return entry.line > 0 || isClientSecurityKey(entry.key);
     });
     return [
       ...empty.map((file) => `${file}: the file has no entries`),

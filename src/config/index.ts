@@ -16,6 +16,7 @@ export { FOUR_LETTER_WORDS, parseFourLetterWords } from "./four-letter-words.ts"
 export { CONFIG_KEYS } from "./keys/config-keys.ts";
 export { compareProperties } from "./launch/compare-properties.ts";
 export { propertiesOfProcess } from "./launch/process-properties.ts";
+export type { FailedSubstitution } from "./launch/failed-commands.ts";
 export { ENV_SCRIPTS, type LauncherResult } from "./launch/launch-scripts.ts";
 export type { Variables } from "./launch/launch-variables.ts";
 export { findStrayProperties, readLaunch } from "./launch/read-launch.ts";

@@ -23,6 +23,7 @@ import type { ReadTextFile } from "./read-text-file.ts";
 import { readAuthSettings } from "./security/auth-settings.ts";
 import { readDiskEncryption } from "./security/disk-encryption.ts";
 import { readAdminHttps } from "./security/https-settings.ts";
+import { refuseJavaSecurity } from "./security/java-security.ts";
 import { SASL_GUESTS_KEY, readQuorumSasl } from "./security/quorum-sasl-settings.ts";
 import { readGuests, readQuorumTls } from "./security/quorum-tls-settings.ts";
 import { withTenantRules } from "./security/tenancy-rules.ts";
@@ -68,6 +69,10 @@ export function parseServerConfig(
   source: ConfigSource = {},
 ): ServerConfig {
   const config = readServerConfig(text, file, readFile, source);
+  const { tls, live, admin, metrics } = config;
+  const acceptsTls = [tls, live.quorumTls, admin.https, metrics.https].some((one) => one !== null);
+  const dialsTls = live.quorumTls?.dialsTls === true;
+  refuseJavaSecurity(source, { serves: true, logsIn: false, acceptsTls, dialsTls }, readFile);
   return { ...config, settingsDigest: null, incarnation: null };
 }
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { launchedLoader } from "../../src/cli/server/load-launched.ts";
 import { runLauncherScripts } from "../../src/cli/server/run-launcher-scripts.ts";
-import { readLaunch } from "../../src/config/index.ts";
+import { ConfigError, readLaunch } from "../../src/config/index.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { RECORDER, recordLaunch, writeFiles } from "../support/zk-server-script.ts";
 
@@ -73,6 +73,16 @@ test.each(["", "export "])("/etc/default/ensemble wins over '%sJVMFLAGS='", asyn
   const launcher = await runLauncherScripts(env, 60_000);
   const { properties } = readLaunch("/etc/zookeeper/zoo.cfg", env, [], { readFile, launcher });
   expect(properties).toMatchObject([{ key: "zookeeper.superUser", value: "unit" }]);
+});
+
+test("a service that runs zkServer.sh needs to read /etc/default/ensemble", async () => {
+  const { env } = await launch({}, { INVOCATION_ID: "1" });
+  const readFile = (file: string): null => {
+    if (file === "/etc/default/ensemble") throw new ConfigError({ file, expected: "access" });
+    return null;
+  };
+  const options = { readFile, isServer: true, launcher: await runLauncherScripts(env, 60_000) };
+  expect(() => readLaunch("/etc/zookeeper/zoo.cfg", env, [], options)).toThrow("expected access");
 });
 
 test("a script beside the file still applies, below the launcher's", async () => {
@@ -145,12 +155,87 @@ test.each([
   [". @HOME/crlf.sh", "java.env: JVMFLAGS: expected flags without a carriage return"],
   ["[ -d / ] && . @HOME/wrong.sh", "wrong.sh:1: expected a command or file"],
   ["f() { JVMFLAGS=$(no-such-command); }; f; A=1", "java.env:1: expected a command or file"],
+  ["export JVMFLAGS=$(</missing)", "java.env:1: expected a command or file"],
   ["JVMFLAGS=${a b}", "java.env:1: expected valid shell syntax"],
   ["set -u; JVMFLAGS=$NOT_SET", "java.env:1: expected a variable that is set"],
 ])("a reload names the cause in %j", async (script, error) => {
   const { home, reload } = await launch({ "crlf.sh": `JVMFLAGS=${LOGIN}\r`, "wrong.sh": "A = b" });
   writeFiles(home, { "conf/java.env": script });
   await expect(reload).rejects.toThrow(error);
+});
+
+const HELPERS = {
+  flags: `# a comment\n${user("me")}`,
+  "fails.sh": "#!/bin/sh\nexit 1",
+  "more.sh": "\nMORE=$(cat /missing)",
+};
+
+test.each([
+  "SERVER_JVMFLAGS=$(cat /missing)",
+  'export JVMFLAGS="-Xmx1g $(cat "$ZOOCFGDIR/missing")"',
+  "export JAVA_TOOL_OPTIONS=`./fails.sh`",
+  "f() { cat /missing | xargs; }; JVMFLAGS=$(f)",
+  "JVMFLAGS=$(cat /missing | xargs; echo -Xmx1g)",
+  "JVMFLAGS=$(cat /missing | grep -v '^#' | tr '\\n' ' ')",
+  "JVMFLAGS=$(grep -v '^#' /missing | xargs)",
+  'JVMFLAGS=$(cat /missing | while read -r flag; do echo "$flag"; done)',
+  "set -x; JVMFLAGS=$(cat /missing; echo -Xmx1g)",
+  "JVMFLAGS=$(cat /missing || exit 1)",
+  "JVMFLAGS=$(\n  cat \\\n    /missing |\n    xargs\n)",
+  'JVMFLAGS="$(cat /missing)\n  -Xmx1g\n  -Da=$(echo b)"',
+  'MORE=$(cat /missing)\n[ -d / ] && JVMFLAGS="$JVMFLAGS $MORE"',
+  'for flag in $(cat /missing); do JVMFLAGS+=" $flag"; done',
+  "f() { cat /missing; echo -Xmx1g; }; JVMFLAGS=$(f)",
+  '. "$(dirname "$0")/../more.sh"; JVMFLAGS=$MORE',
+  "set -u; IFS=; JVMFLAGS=-Djava.security.auth.login.config=$(cat /missing)",
+  'eval "$(./fails.sh)"',
+  "export $(cat /missing | xargs)",
+  ". <(./fails.sh)",
+])("a failed command that computes flags stops a start and a reload: %j", async (text) => {
+  const { loader, reload } = await launch({ ...HELPERS, "conf/java.env": `A=1\n${text}` });
+  const error = /^\S+(?:java\.env|more\.sh):2: expected the command that computes flags to/u;
+  expect(loader.readConfig).toThrow(error);
+  await expect(reload).rejects.toThrow(error);
+});
+
+test.each([
+  "command -v no-such-command",
+  "which no-such-command",
+  "cat /missing",
+  "(cat /missing)",
+  'export JAVA_HOME=$(dirname "$(readlink -e /missing)"); JVMFLAGS+=" -Da=$JAVA_HOME/b"',
+  'HEAP=$(cat /missing); JVMFLAGS+=" -Xmx${HEAP}m"',
+  'JVMFLAGS="$(grep -v "^#" flags) -Dhost=$(./fails.sh)"',
+  "F=flags; A=$(cat $F.a); JVMFLAGS=$(cat $F | tail -n 1); B=$(cat $F.b)",
+  "CLIENT_JVMFLAGS=$(cat /missing)",
+  'MORE=$(cat /missing); MORE=-Xmx1g; JVMFLAGS+=" $MORE"',
+  'JVMFLAGS+=" $(cat /missing || true)"',
+  'JVMFLAGS+=" $(cat /missing 2>/dev/null | xargs)"',
+  'JVMFLAGS+=" $([ -f /missing ] && cat /missing)"',
+  'JVMFLAGS+=" $(./fails.sh && echo -Xmx1g)"',
+  'JVMFLAGS+=" $(grep ^-X flags)"',
+  'JVMFLAGS+=" $(cat flags | grep ^-X | xargs)"',
+  'ulimit -n none; JVMFLAGS+=" $(grep ^-X flags | xargs)"',
+  'JVMFLAGS+=" $(cat flags | while read -r flag; do [ -z "$flag" ] && echo; done)"',
+  'JVMFLAGS+=" $(for f in /missing/*; do [ -f "$f" ] && cat "$f"; done | xargs)"',
+  'JVMFLAGS+=" $(echo a warning >&2; echo -Xmx1g | cat)"',
+  'JVMFLAGS+=" $(cat /missing 2>/dev/null)"',
+  'export MORE=$(<flags); false | true; [ "${PIPESTATUS[0]}" = 1 ] || JVMFLAGS=',
+  'set -x; JVMFLAGS+=" $(grep ^-X flags | xargs)"',
+  'JVMFLAGS+=" $( ([ -f /missing ] && cat /missing); echo)"',
+  'JVMFLAGS+=" $(yes -- -Xmx1g | head -n 1)"',
+  'f() { [ -f /missing ] && cat /missing; }; JVMFLAGS+=" $(f)"',
+  'MORE=$(cat /missing) || MORE=-Xmx1g; JVMFLAGS+=" $MORE"',
+  'MORE=$(</missing) || MORE=-Xmx1g; JVMFLAGS+=" $MORE"',
+  'if MORE=$(./fails.sh); then JVMFLAGS+=" $MORE"; fi',
+  '# eval "$(./fails.sh)"\nA=$(./fails.sh)',
+  `set -euo pipefail; JVMFLAGS=$(: me; echo ${user("$_")})`,
+])("%j loses no security flag", async (line) => {
+  const { loader } = await launch({
+    ...HELPERS,
+    "conf/java.env": `JVMFLAGS=${user("me")}\n${line}`,
+  });
+  expect(loader.readConfig().settings.get("superUser")).toBe("me");
 });
 
 test("a check warns that zkServer.sh refuses CRLF line ends", async () => {
@@ -181,14 +266,15 @@ test.each([
   expect((await parseScripts(home)).settings.get("superUser")).toBe("me");
 });
 
-test("a reload does not block while a script runs, and the last run counts", async () => {
+test("reloads do not block while a script runs, and share the next run", async () => {
   const { home, loader } = await launch({});
   // This script waits for a file that only this thread can write.
   const script = `echo >>runs; until [ -f go ]; do sleep 0.02; done; JVMFLAGS=${user("$(wc -l <runs)")}`;
   writeFiles(home, { "conf/java.env": script });
-  const reloads = [loader.prepareReload(), loader.prepareReload()];
+  const reloads = [loader.prepareReload()];
   await expect.poll(() => existsSync(join(home, "runs")), { timeout: 10_000 }).toBe(true);
   expect(loader.readConfig().settings.has("superUser")).toBe(false);
+  reloads.push(...Array.from({ length: 5 }, loader.prepareReload));
   writeFiles(home, { go: "" });
   await Promise.all(reloads);
   expect(loader.readConfig().settings.get("superUser")).toBe("2");

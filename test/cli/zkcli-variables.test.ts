@@ -9,7 +9,10 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { writeFiles } from "../support/zk-server-script.ts";
 
 const MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule required";
+const SECURITY = "-Djava.security.properties=@HOME";
 const FILES = {
+  algorithms: "jdk.tls.disabledAlgorithms=TLSv1.2",
+  logins: "login.config.url.1=file:/jaas",
   ca: new TestAuthority().credentials.cert,
   client: `Client { ${MODULE} username="bob" password="green"; };`,
   misspelt: `client { ${MODULE} username="bob" password="green"; };`,
@@ -53,6 +56,11 @@ test.each([
   ["JVMFLAGS", `${TLS} -Dzookeeper.ssl.context.supplier.class=A`, "cannot be loaded"],
   ["JVMFLAGS", `${TLS} -Djavax.net.ssl.trustStore=@HOME/ca`, "trustStore.location instead"],
   ["JVMFLAGS", `${TLS} -Djdk.tls.client.protocols=TLSv1.3`, "enabledProtocols instead"],
+  ["JVMFLAGS", `${TLS} -Djdk.tls.namedGroups=secp384r1`, "namedGroups: expected it to be unset"],
+  ["JVMFLAGS", `${TLS} -Dcom.sun.net.ssl.checkRevocation=true`, "cannot check revocation"],
+  ["JVMFLAGS", `${TLS} ${SECURITY}/algorithms`, "algorithms:1: jdk.tls.disabledAlgorithms"],
+  ["JVMFLAGS", `${SECURITY}/logins`, "expected -Djava.security.auth.login.config instead"],
+  ["JVMFLAGS", `"${SECURITY}/logins"`, "word 1 is not a flag"],
 ])("%s=%s stops the command", (name, flags, message) => {
   expect(() => read({ [name]: flags })).toThrow(message);
 });
@@ -64,6 +72,15 @@ test("a server's flags leave the shell without TLS and login, as they leave zkCl
     warnings: ["server: no section 'Client', so this session has no SASL login"],
   });
   expect(read({ JVMFLAGS: `${TLS} -Dzookeeper.ssl.crl=false` }).tls).toBeDefined();
+});
+
+test("the JVM's restrictions of what the shell does not use are accepted", () => {
+  const ofServer = "-Djdk.tls.server.protocols=TLSv1.3 -Djava.security.manager";
+  expect(read({ JVMFLAGS: `${TLS} ${ofServer}` }).tls).toBeDefined();
+  const withoutLogin = `${SECURITY}/logins -Dzookeeper.sasl.client=false`;
+  for (const JVMFLAGS of [`${SECURITY}/algorithms`, withoutLogin]) {
+    expect(read({ JVMFLAGS })).toEqual({ auth: [], warnings: [] });
+  }
 });
 
 test("a security flag of the client without effect is named", () => {

@@ -317,6 +317,19 @@ describe("The variables of the systemd unit", () => {
     expect(load({ JVMFLAGS: FLAG }, { [UNIT]: `JVMFLAGS=${FLAG}` }).told).toEqual([]);
   });
 
+  test("stop a server that cannot read them, unless systemd has", () => {
+    const readFile = (file: string): null => {
+      if (file === UNIT) throw new ConfigError({ file, expected: "a file that can be read" });
+      return null;
+    };
+    const read = (file: string, env: Variables, isServer: boolean) =>
+      readLaunch(file, env, [], { readFile, isServer }).warnings?.map(({ message }) => message);
+    expect(() => read(FILE, {}, true)).toThrow(`${UNIT}: expected a file that can be read`);
+    expect(read(FILE, {}, false)).toEqual([expect.stringContaining(UNIT)]);
+    expect(read(FILE, { INVOCATION_ID: "1" }, true)).toEqual([]);
+    expect(read("/home/zoo.cfg", {}, true)).toEqual([]);
+  });
+
   test("apply outside /etc/zookeeper only to the file that the unit names", () => {
     const files: Variables = {
       [UNIT]: `JVMFLAGS=${FLAG}`,

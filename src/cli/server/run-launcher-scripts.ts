@@ -8,11 +8,12 @@ import { ConfigError, ENV_SCRIPTS, type LauncherResult } from "../../config/inde
 import { pathExists } from "../../system/files/index.ts";
 import type { Environment } from "../../system/index.ts";
 import { readProgramOutput } from "../shell/run-program.ts";
+import { UNWATCH, takeFailedSubstitutions } from "./failed-substitutions.ts";
 import { REPORT_FAILURES, UNTRANSLATED, findShellErrors } from "./shell-errors.ts";
 
 /** Prints each variable with a NUL after it, and then one more NUL. */
 const PRINT_VARIABLES = `(
-  set +eu; unset IFS
+  ${UNWATCH}; set +eu; unset IFS
   for _name in $(compgen -v); do printf '%s=%s\\0' "$_name" "\${!_name}"; done
   printf '\\0'
 )`;
@@ -57,7 +58,8 @@ export async function runLauncherScripts(
   });
   const states = output.split("\0\0").slice(0, -1).map(parseVariables);
   const [given] = states;
-  const errors = findShellErrors(stderr);
+  const { failures, messages } = takeFailedSubstitutions(stderr, given?.["PWD"] ?? "");
+  const errors = findShellErrors(messages);
   if (
     failure !== null ||
     given?.["ZOOCFGDIR"] === undefined ||
@@ -67,7 +69,7 @@ export async function runLauncherScripts(
     const expected = `${ENV_SCRIPTS.join(" and ")} to finish within ${timeoutMs} ms (${why})`;
     throw errors[0] ?? new ConfigError({ file: launcher, expected });
   }
-  return { given, errors, ...compareStates(states), ...besideLauncher(given) };
+  return { given, errors, failures, ...compareStates(states), ...besideLauncher(given) };
 }
 
 type State = Readonly<Record<string, string>>;

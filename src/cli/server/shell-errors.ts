@@ -4,15 +4,25 @@
  * their place and their kind are passed on.
  */
 import { ConfigError } from "../../config/index.ts";
-
-const UNGUARDED = "failed without a guard";
+import { UNGUARDED, WATCH_SUBSHELLS } from "./failed-substitutions.ts";
 
 /**
  * Shell code that reports each command that fails outside of a condition. It has its own copy of
- * standard error, because `$(function 2>&1)` would capture the report.
+ * standard error, because `$(function 2>&1)` would capture the report. `export A=$(<file)` has no
+ * status that a guard could test. The last argument of `_ensemble_before` preserves `$_`.
  */
-export const REPORT_FAILURES = `exec 97>&2; set -E
-trap 'echo "\${BASH_SOURCE[0]-}: line $LINENO: ${UNGUARDED}" >&97' ERR`;
+export const REPORT_FAILURES = `exec 97>&2; set -ET
+${WATCH_SUBSHELLS}
+_ensemble_unguarded() { echo "$1: line $2: ${UNGUARDED}" >&97; }
+_ensemble_before() {
+  _ensemble_step "\${@:2:$# - 2}"
+  case \${BASH_COMMAND%% *} in export | declare | local | readonly)
+    [[ $BASH_COMMAND != *'$(<'* ]] || _ensemble_unguarded "\${BASH_SOURCE[1]-}" "$1"
+  esac
+}
+trap '_ensemble_before "$LINENO" "\${PIPESTATUS[@]}" "$_"' DEBUG
+trap '_ensemble_report ERR "\${PIPESTATUS[@]}"; \
+  _ensemble_unguarded "\${BASH_SOURCE[0]-}" "$LINENO"' ERR`;
 
 /** Keeps the messages of bash in English. */
 export const UNTRANSLATED = { LANGUAGE: "C" } as const;

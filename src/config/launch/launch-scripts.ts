@@ -2,6 +2,7 @@
 import { dirname, join, resolve } from "node:path";
 import { ConfigError } from "../config-error.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
+import { findLostFlags, type FailedSubstitution } from "./failed-commands.ts";
 import { LAUNCHER_VARIABLES, SERVER_VARIABLES, type Variables } from "./launch-variables.ts";
 import { findCarriageReturn } from "./script-mistakes.ts";
 import { ShellVariables } from "./shell-variables.ts";
@@ -22,6 +23,7 @@ export interface ScriptEffects extends Pick<
 export interface LauncherResult extends Pick<ScriptEffects, "assigned" | "errors"> {
   /** The variables before the scripts. */
   readonly given: Variables;
+  readonly failures: readonly FailedSubstitution[];
   /** The paths of the scripts, which need not exist. */
   readonly scripts: readonly string[];
   /** Whether a path names one of them. */
@@ -66,7 +68,12 @@ function effectsOf(launcher: LauncherResult, readFile: ReadTextFile): ScriptEffe
   const lineEnds = launcher.scripts.flatMap((file) =>
     findCarriageReturn(file, readFile(file) ?? ""),
   );
-  const errors = [...lineEnds, ...launcher.errors, ...findCarriageReturnsInFlags(launcher)];
+  const errors = [
+    ...lineEnds,
+    ...launcher.errors,
+    ...findLostFlags(launcher.failures, launcher, readFile),
+    ...findCarriageReturnsInFlags(launcher),
+  ];
   const commands = launcher.skipped.flatMap((file) => {
     const lines = (readFile(file) ?? "").split("\n");
     return lines.filter((line) => !/^\s*#/u.test(line)).map((text) => ({ text, file }));

@@ -16,7 +16,7 @@ import { JAVA_FIRST, JAVA_LAST, LAUNCHER_VARIABLES, SERVER_VARIABLES } from "./l
 import { withFlagFiles, wordsOfVariable, type Variables } from "./launch-variables.ts";
 import { UNKNOWN } from "./shell-variables.ts";
 import { findUnclearCommands, findUnclearFlags } from "./unclear-flags.ts";
-import { UNIT_VARIABLES_FILE, readUnitVariables } from "./unit-variables.ts";
+import { UNIT_VARIABLES_FILE, isOfUnit, readUnitVariables } from "./unit-variables.ts";
 
 export interface LaunchOptions {
   readonly readFile?: ReadTextFile;
@@ -43,10 +43,14 @@ export function readLaunch(
 ): ConfigSource {
   const { isServer = false, launcher } = options;
   const warnings: ConfigWarning[] = [];
-  const readOptional = tolerantReader(variables, options, warnings);
+  const readOptional = tolerantReader(options, warnings);
   const readNeeded = isServer ? strictReader(options) : readOptional;
   const env = launcher === undefined ? variables : untouchedBy(launcher);
-  const unit = readUnitVariables(resolve(file), readOptional);
+  // systemd has read the unit's variables as root. A service that runs zkServer.sh is another unit.
+  const isInUnit = env["INVOCATION_ID"] !== undefined && launcher === undefined;
+  const readSilently = tolerantReader({ ...options, filesRead: new Set() }, []);
+  const readVariables = isInUnit ? readSilently : readNeeded;
+  const unit = isOfUnit(resolve(file), readOptional) ? readUnitVariables(readVariables) : {};
   const inherited = { ...unit, ...env };
   const scripts = readScripts(resolve(file), inherited, readNeeded, launcher);
   const inEnv = (name: string): Word[] => [
@@ -87,7 +91,7 @@ export function readLaunch(
     }),
     ...(launcher === undefined ? [] : findReplacedProperties(launcher, last)),
     // After a change of user, HOME may name a closed directory, which is worth no warning.
-    ...findHomeLogins(env, tolerantReader(env, options, [])),
+    ...findHomeLogins(env, tolerantReader(options, [])),
   ];
   return { properties: properties.filter(counts), unusedFlags, unapplied, warnings };
 }
@@ -98,7 +102,6 @@ function strictReader({ readFile = readTextFile }: LaunchOptions): ReadTextFile 
 
 /** Returns a reader that only warns of a file that it has never been able to read. */
 function tolerantReader(
-  env: Variables,
   { readFile = readTextFile, filesRead = new Set() }: LaunchOptions,
   warnings: ConfigWarning[],
 ): ReadTextFile {
@@ -109,8 +112,6 @@ function tolerantReader(
       return text;
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      // In a service, systemd has already read this file as root.
-      if (path === UNIT_VARIABLES_FILE && env["INVOCATION_ID"] !== undefined) return null;
       if (filesRead.has(path)) throw error;
       warnings.push(generalWarning("no_effect", `${error.message}: its flags have no effect`));
       return null;

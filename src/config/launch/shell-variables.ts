@@ -22,7 +22,7 @@ const VALUE_LENGTH_MAX = 65_536;
 const INCLUDES_MAX = 64;
 
 /** Text in parentheses, which nest up to three deep, as in `$(($(nproc) * 2))`. */
-const PARENTHESES = String.raw`\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)`;
+export const PARENTHESES = String.raw`\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)`;
 const COMPUTED = String.raw`\x60[^\x60]*\x60|[$]${PARENTHESES}|\$\{[^{}]*\}`;
 /** A computed part has quotes of its own, as in `"$(dirname "$0")"`. */
 const QUOTED = String.raw`'[^']*'|"(?:\\.|${COMPUTED}|(?!${COMPUTED})[^"\\])*"`;

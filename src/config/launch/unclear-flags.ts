@@ -23,7 +23,7 @@ const ANY_FLAGS = new RegExp(
 /** The options of Java whose value is the next word. */
 const TAKES_VALUE = /^(?:-cp|-classpath|-p|--[\w-]+)$/u;
 
-const PROPERTY_NAME = /(?:zookeeper|ensemble|javax?)\.[\w.-]{1,200}(?==)/gu;
+const PROPERTY_NAME = /(?:zookeeper|ensemble|javax?|jdk|com)\.[\w.-]{1,200}(?==)/gu;
 
 /** Returns an error for each command of a script that may set any flag. */
 export function findUnclearCommands({ unclear }: ScriptEffects): ConfigError[] {
@@ -51,10 +51,13 @@ export function findUnclearFlags(
   });
 }
 
+/** Whether a computed part of a word may be any flag. */
+export function isComputedFlag(word: string): boolean {
+  return word.includes(UNKNOWN) && !NAMED.test(word) && ANY_FLAGS.test(word);
+}
+
 function findComputed(words: readonly string[]): string | null {
-  const isComputed = (word: string): boolean =>
-    word.includes(UNKNOWN) && !NAMED.test(word) && ANY_FLAGS.test(word);
-  return words.some(isComputed)
+  return words.some(isComputedFlag)
     ? "a plain assignment, because a part that needs a shell may hold security flags"
     : null;
 }

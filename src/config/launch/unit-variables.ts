@@ -8,12 +8,14 @@ const UNIT = "/etc/systemd/system/ensemble.service";
 const ASSIGNMENT =
   /^[ \t]*(\w+)[ \t]*=[ \t]*(?:'([^']*)'|"((?:\\.|[^"\\])*)"|((?:\\.|[^\\\n])*))/gmsu;
 
-/** Returns no variables unless `file`, an absolute path, is the unit's configuration. */
-export function readUnitVariables(file: string, readFile: ReadTextFile): Record<string, string> {
+/** Whether `file`, an absolute path, is the unit's configuration. */
+export function isOfUnit(file: string, readFile: ReadTextFile): boolean {
   const namesFile = (unit: string): boolean => (readFile(unit) ?? "").split(/\s/u).includes(file);
-  const isOfUnit =
-    file.startsWith("/etc/zookeeper/") || [UNIT, `${UNIT}.d/override.conf`].some(namesFile);
-  const text = isOfUnit ? (readFile(UNIT_VARIABLES_FILE) ?? "") : "";
+  return file.startsWith("/etc/zookeeper/") || [UNIT, `${UNIT}.d/override.conf`].some(namesFile);
+}
+
+export function readUnitVariables(readFile: ReadTextFile): Record<string, string> {
+  const text = readFile(UNIT_VARIABLES_FILE) ?? "";
   const variables: Record<string, string> = {};
   for (const [, name = "", literal, quoted, bare = ""] of text.matchAll(ASSIGNMENT)) {
     const escapes = quoted === undefined ? /\\(?:\n|(.))/gu : /\\(?:\n|(["$\\`]))/gu;

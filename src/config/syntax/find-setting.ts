@@ -6,6 +6,7 @@
  */
 import { isSecurityKey } from "../keys/config-keys.ts";
 import { findConfigKey, findExactKey, type ConfigKey } from "../keys/index.ts";
+import { isJavaRestriction } from "../security/java-restrictions.ts";
 
 /** The key that an entry sets, or the reason why it sets none; null for an unknown name. */
 export type Setting =
@@ -49,7 +50,8 @@ export function isOwnKey({ name }: ConfigKey): boolean {
 /** Whether a key is a security setting, or one of Ensemble's own, of which most are. */
 export function mayProtect(key: string): boolean {
   const row = findConfigKey(key);
-  return row === null ? key.includes("ensemble.") : isSecurityKey(row) || isOwnKey(row);
+  if (row === null) return key.includes("ensemble.") || isJavaRestriction(key);
+  return isSecurityKey(row) || isOwnKey(row);
 }
 
 function settingOfLine(key: ConfigKey, name: string): Setting {
