@@ -14,7 +14,7 @@ import { readRecord, readStopping } from "../plan/record.ts";
 import type { BackupContext } from "../desired/backup-children.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
-import { placeOf } from "./pinned-backups.ts";
+import { placeOf } from "./shared-history.ts";
 
 type RecordedEnd = ScheduleStatus["end"];
 

@@ -9,7 +9,7 @@ import type { RestoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/index.ts";
 import { ensembleOfTenantJob } from "../desired/backup-tenant-job.ts";
 import { AppliedChildren } from "../objects/applied-children.ts";
-import { isBeingDeleted } from "../objects/cluster-reader.ts";
+import { isBeingDeleted, isUnobserved } from "../objects/cluster-reader.ts";
 import type { OtherOperators } from "../objects/other-operators.ts";
 import { REFUSED_MS, Reporter, isRejection, type Outcome } from "../objects/reporter.ts";
 import { recordEvent } from "../objects/record-event.ts";
@@ -138,7 +138,7 @@ export class BackupController extends ControllerBase {
     }
     if (type === STORE || type === ENSEMBLE) this.#wakeDependents(type, name);
     if ([ENSEMBLE, SCHEDULE, BACKUP, RESTORE].includes(type)) this.#wakeAll(STORE, name);
-    if (type === BACKUP) this.#wakeAll(SCHEDULE, name);
+    if (type === BACKUP || this.#mayChangeRivals(type, name)) this.#wakeAll(SCHEDULE, name);
     // If a user deletes a restore that has failed, its ensemble gets another one.
     const bootstrapped = type === RESTORE ? bootstrappedBy(name.name) : null;
     if (bootstrapped !== null) this.queue.add(formatKey(ENSEMBLE, { ...name, name: bootstrapped }));
@@ -150,6 +150,13 @@ export class BackupController extends ControllerBase {
     if (restoring !== null) this.queue.add(formatKey(JOB, { ...name, name: restoring }));
     const owner = ownerOf(name);
     if (owner !== null) this.queue.add(formatKey(...owner));
+  }
+
+  /** Whether a schedule or a store is new, edited or gone. A new status wakes no other schedule. */
+  #mayChangeRivals(type: ResourceType, name: ObjectName): boolean {
+    if (type !== SCHEDULE && type !== STORE) return false;
+    const object = this.cache.get(type, name);
+    return object === undefined || isUnobserved(object);
   }
 
   /** Requeues a whole namespace, because a deleted object's store is unknown. */

@@ -5,8 +5,7 @@ import type { KubeObject, Manifest, ObjectCache } from "../../kube/index.ts";
 import type { BackupSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import { readAccepted, type Ensemble } from "../api/index.ts";
 import { buildPinsMap, formerArchives, withCommon } from "../desired/backup-children.ts";
-import type { BackupContext, BackupOwner } from "../desired/backup-children.ts";
-import { locationOf } from "../desired/backup-pods.ts";
+import type { BackupOwner } from "../desired/backup-children.ts";
 import { deleteChild, findByName, isOurs } from "../objects/child-writer.ts";
 import { createdMsOf } from "../objects/cluster-reader.ts";
 import { readStatus } from "../objects/phase-status.ts";
@@ -15,6 +14,7 @@ import { OperatorError } from "../operator-error.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
 import { BACKUP, STORE } from "./resources.ts";
+import { findRival, mayShareLocation } from "./shared-history.ts";
 import { keyOfUnwatched, syncUnwatched } from "./unwatched-children.ts";
 
 type Schedule = BackupOwner<ScheduleSpec>;
@@ -22,7 +22,10 @@ type Schedule = BackupOwner<ScheduleSpec>;
 /** Tolerated skew between the clocks of the API server and of a backup's node. */
 const SKEW_MS = 5 * 60_000;
 
-/** Writes the pin file, also for a schedule that is refused. Returns a warning if that fails. */
+/**
+ * Writes the pin file, also for a schedule that is refused. Beside a rival it removes the file,
+ * which stops the pruning of an archiver that cannot be changed. Returns a warning if that fails.
+ */
 export async function syncPins(schedule: Schedule, tools: BackupTools): Promise<string | null> {
   const { cache } = tools;
   const { namespace, spec, uid } = schedule;
@@ -34,7 +37,7 @@ export async function syncPins(schedule: Schedule, tools: BackupTools): Promise<
   });
   const pins = cache.inGroup(BACKUP, namespace).flatMap((backup) => pinOf(backup, schedule) ?? []);
   const map = buildPinsMap(owner, formatPins(pins)) as Manifest;
-  const failure = await syncUnwatched(map, true, uid, tools);
+  const failure = await syncUnwatched(map, findRival(cache, schedule) === undefined, uid, tools);
   if (failure === null) return null;
   const effect = (await removePins(map, tools))
     ? "Nothing is pruned"
@@ -74,7 +77,7 @@ async function removePins(map: Manifest, tools: BackupTools): Promise<boolean> {
 export function couldPruneBackup(
   cache: ObjectCache,
   schedule: Schedule,
-  { ensemble, store }: BackupContext,
+  ensemble: Ensemble,
 ): boolean {
   const { namespace, spec } = schedule;
   const families = [ensemble.status?.ensembleUid, ...formerArchives(spec, ensemble).map(familyOf)];
@@ -83,17 +86,9 @@ export function couldPruneBackup(
     if (pin === null) return false;
     const own = readOwner<BackupSpec>(backup).spec;
     if ("sinceMs" in pin) return own.ensemble === spec.ensemble;
-    const its = cache.get(STORE, { namespace, name: own.store });
-    // A store that was deleted may have been anywhere.
-    const isHere = !its || placeOf(readOwner<StoreSpec>(its).spec) === placeOf(store.spec);
+    const isHere = mayShareLocation(cache, namespace, [own.store, spec.store]);
     return isHere && families.includes(familyOf(pin.history));
   });
-}
-
-/** Leaves out the settings of a bucket, which may differ between two stores in one location. */
-export function placeOf(store: StoreSpec): string {
-  const [address] = locationOf(store).split("?");
-  return JSON.stringify([address, store.volume?.claimName, store.nfs?.server, store.nfs?.path]);
 }
 
 /**

@@ -53,6 +53,7 @@ import { describeOrphanedArchive } from "./orphaned-archive.ts";
 import { couldPruneBackup, distrustPins, syncPins } from "./pinned-backups.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { STORE } from "./resources.ts";
+import { findRival } from "./shared-history.ts";
 import { syncUnwatched } from "./unwatched-children.ts";
 
 /** Poll interval for the archiver. */
@@ -109,9 +110,11 @@ export async function reconcileSchedule(
   const { continues = findContinued(tools, context), ...kept } = findKept(live, ensemble, pod);
   const image = chooseImage(live, ensemble, tools.image);
   const isPreviousRelease = image !== tools.image && !readsPins && !isLaterImage(image, PREVIOUS);
+  const rival = isPruning(spec) ? findRival(tools.cache, schedule) : undefined;
   // That release knows no pin file.
-  const keepsAll =
-    isPreviousRelease && isPruning(spec) && couldPruneBackup(tools.cache, schedule, context);
+  const needsPins =
+    isPreviousRelease && isPruning(spec) && couldPruneBackup(tools.cache, schedule, ensemble);
+  const keepsAll = rival !== undefined || needsPins;
   const rests = rest !== null;
   const loginUid = await readLoginUid(ensemble, live, tools);
   const options = { ...kept, sourcesDigest: digest, loginUid, rests, isPreviousRelease, keepsAll };
@@ -135,9 +138,9 @@ export async function reconcileSchedule(
   const condition = describeOrphanedArchive(object, ensemble, tools.cache);
   // The archiver's failure may be that the ConfigMap was deleted.
   if (report.isWarning === true) distrustPins(schedule, tools);
-  const message = report.message + describeRetention(spec, keepsAll);
+  const retained = describeRetention(report, spec, { rival, needsPins });
   const facts = { ...report.facts, end };
-  const full = withWarning({ ...report, message, facts, condition }, pinsFailure);
+  const full = withWarning({ ...retained, facts, condition }, pinsFailure);
   const isAwaited = missing !== null && !rests && !spec.suspended;
   return {
     report: withWarning(full, findPlaintext(context)),
@@ -210,12 +213,22 @@ function withWarning(report: Report, warning: string | null): Report {
   return { ...report, message: `${report.message}. ${warning}`, isWarning: true };
 }
 
-/** Returns the sentence about a retention that is not applied; empty if it is. */
-function describeRetention(spec: ScheduleSpec, keepsAll: boolean): string {
-  const problem = keepsAll
+/** Adds why the retention is not applied, unless it is. */
+function describeRetention(
+  report: Report,
+  spec: ScheduleSpec,
+  { rival, needsPins }: { readonly rival: string | undefined; readonly needsPins: boolean },
+): Report {
+  if (rival !== undefined) {
+    const cause = `EnsembleBackupSchedule ${rival} has another spec.retention for this Ensemble`;
+    const remedy = "Give both the same retention, or stores with different buckets or prefixes";
+    return withWarning(report, `Nothing is pruned, because ${cause}. ${remedy}`);
+  }
+  const problem = needsPins
     ? "the archiver could prune an EnsembleBackup until it is upgraded"
     : findRetentionProblem(spec);
-  return problem === null ? "" : `. Nothing is pruned, because ${problem}`;
+  if (problem === null) return report;
+  return { ...report, message: `${report.message}. Nothing is pruned, because ${problem}` };
 }
 
 /** Until this operator has found the members fit for its upgrade, their image's tag tells. */

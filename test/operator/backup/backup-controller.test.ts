@@ -716,7 +716,8 @@ test("retention covers the archives from before restores, and those that it name
   await settle();
   const retention = { all: "7d", formerArchives: ["z"] };
   create("EnsembleBackupSchedule", "zk", { ...SCHEDULE, retention });
-  create("EnsembleBackupSchedule", "all", SCHEDULE);
+  create("EnsembleBackupStore", "vault", { volume: { claimName: "vault" }, recipients: [] });
+  create("EnsembleBackupSchedule", "all", { ...SCHEDULE, store: "vault" });
   const archiverOf = (name: string): string =>
     JSON.stringify(server.get("deployments", `${name}-archiver`) ?? "");
   await until(() => archiverOf("zk").includes('"--former","b","--former","a","--former","z"'));

@@ -1,0 +1,166 @@
+/** Tests of schedules that archive one `Ensemble` to one location, on a fake API server. */
+import { expect, onTestFinished, test } from "vitest";
+import type { EventNote } from "../../../src/kube/index.ts";
+import { BackupController } from "../../../src/operator/backup/index.ts";
+import type { Json } from "../../kube/support/fake-api-server.ts";
+import { openFixture } from "../../kube/support/fixture.ts";
+import { settle } from "../../support/fake-timers.ts";
+
+const SCHEDULES = "ensemblebackupschedules";
+const SHORT = { retention: { all: "1d" } };
+const SPEC = {
+  ...{ ensemble: "zk", store: "main", schedule: "0 2 * * *", timeZone: "UTC" },
+  ...{ baseAfter: 1000, suspended: false, retention: {} },
+};
+const AZURE = { account: "one", container: "backups" };
+const STORES = {
+  main: { azure: AZURE },
+  twin: { azure: { container: "backups", endpoint: "https://one.example" } },
+  folder: { azure: { ...AZURE, prefix: "long" } },
+  account: { azure: { ...AZURE, account: "two" } },
+};
+
+/** The schedule `short` prunes. `react()` is too short for a poll, so only a watch can act. */
+async function open() {
+  const fixture = await openFixture();
+  const { server, timers } = fixture;
+  server.honoursSelectors = true;
+  const events: EventNote[] = [];
+  const start = (): BackupController => {
+    const started = new BackupController({
+      ...fixture.dependencies,
+      events: { record: (_, note) => void events.push(note) },
+      image: "ensemble:1.0.0",
+      installation: { namespace: "ensemble-system", consoleNamespaces: [] },
+      namespaces: [],
+      mayAct: () => true,
+      others: { find: () => Promise.resolve(null) },
+      wake: () => undefined,
+      ask: () => Promise.reject(new Error("silent")),
+    });
+    started.startCache();
+    started.startWork();
+    return started;
+  };
+  const create = (kind: string, name: string, spec: Json, status?: Json): void => {
+    const creationTimestamp = new Date(timers.wallMs()).toISOString();
+    const metadata = { name, namespace: "default", creationTimestamp };
+    const object = { apiVersion: "ensemble.dev/v1", kind, metadata, spec };
+    server.create(`${kind.toLowerCase()}s`, { ...object, ...(status && { status }) });
+  };
+  const pass = async (steps: number, stepMs: number): Promise<void> => {
+    for (let step = 0; step < steps; step += 1) {
+      await settle();
+      timers.advanceSync(stepMs);
+    }
+  };
+  const react = () => pass(15, 100);
+  for (const [name, spec] of Object.entries(STORES))
+    create("EnsembleBackupStore", name, { ...spec, recipients: [] });
+  for (const name of ["zk", "other"])
+    create("Ensemble", name, {}, { ensembleUid: `uid-${name}`, phase: "Running" });
+  create("EnsembleBackupSchedule", "short", { ...SPEC, ...SHORT });
+  let controller = start();
+  onTestFinished(async () => {
+    await controller.stop();
+    await fixture.close();
+  });
+  await react();
+  const site = {
+    ...{ server, events, pass, react },
+    add: (spec: Json) => {
+      create("EnsembleBackupSchedule", "long", { ...SPEC, ...spec });
+      return react();
+    },
+    edit: (name: string, spec: Json, plural = SCHEDULES) => {
+      const object = server.get(plural, name)!;
+      server.patch(plural, object, { spec: { ...(object["spec"] as Json), ...spec } });
+      return react();
+    },
+    restart: async () => {
+      await controller.stop();
+      controller = start();
+      await react();
+    },
+    archiverOf: (name: string) => JSON.stringify(server.get("deployments", `${name}-archiver`)),
+    statusOf: (name: string) => JSON.stringify(server.get(SCHEDULES, name)?.["status"]),
+    /** An archiver needs both its retention and its pin file. */
+    prunes: (name: string): boolean =>
+      site.archiverOf(name).includes('"--keep"') &&
+      server.get("configmaps", `${name}-archiver-pins`) !== undefined,
+  };
+  expect(site.prunes("short")).toBe(true);
+  return site;
+}
+
+test.each<[string, Json]>([
+  ["no retention", {}],
+  ["a longer one", { retention: { all: "30d" } }],
+  ["more monthly backups", { retention: { all: "1d", monthly: 12 } }],
+  ["a second store for the location", { store: "twin" }],
+  ["a store that is missing", { store: "later" }],
+  ["no archiver for now", { suspended: true }],
+])("nothing is pruned beside a schedule with %s", async (_, spec) => {
+  const site = await open();
+  await site.add(spec);
+  expect(site.archiverOf("short")).toContain("--schedule");
+  expect(JSON.stringify(site.server.all("deployments"))).not.toContain("--keep");
+  const sentence = "Nothing is pruned, because EnsembleBackupSchedule long";
+  expect(site.statusOf("short")).toContain(sentence);
+  expect(site.events.find(({ note }) => note.includes(sentence))?.type).toBe("Warning");
+});
+
+test.each<[string, Json]>([
+  ["the same retention", SHORT],
+  ["another Ensemble", { ensemble: "other" }],
+  ["another prefix", { store: "folder" }],
+  ["another account", { store: "account" }],
+])("an archiver stays as it is beside a schedule with %s", async (_, spec) => {
+  const site = await open();
+  const before = site.archiverOf("short");
+  await site.add(spec);
+  expect(site.archiverOf("long")).toContain("--schedule");
+  expect([site.archiverOf("short"), site.prunes("short")]).toEqual([before, true]);
+  expect(site.statusOf("short") + site.statusOf("long")).not.toContain("Nothing is pruned");
+});
+
+test("pruning follows each change of the other schedule and of its store", async () => {
+  const site = await open();
+  const both = () => ["short", "long"].map(site.prunes);
+  await site.add(SHORT);
+  await site.edit("long", { retention: { all: "30d" } });
+  expect(both()).toEqual([false, false]);
+  await site.edit("long", { store: "folder" });
+  expect(both()).toEqual([true, true]);
+  await site.edit("folder", STORES.main, "ensemblebackupstores");
+  expect(both()).toEqual([false, false]);
+  site.server.remove(SCHEDULES, "long");
+  await site.react();
+  expect(site.prunes("short")).toBe(true);
+  expect(site.statusOf("short")).not.toContain("Nothing is pruned");
+});
+
+test("the archiver of a refused schedule stops pruning too", async () => {
+  const site = await open();
+  await site.edit("short", { schedule: "at night" });
+  expect([site.statusOf("short").includes("Refused"), site.prunes("short")]).toEqual([true, true]);
+  await site.add({});
+  expect(site.prunes("short")).toBe(false);
+  await site.restart();
+  expect(site.prunes("short")).toBe(false);
+  site.server.remove(SCHEDULES, "long");
+  await site.react();
+  expect(site.prunes("short")).toBe(true);
+});
+
+test("a new operator leaves the archiver without its retention, and is then idle", async () => {
+  const site = await open();
+  await site.add({});
+  const before = site.archiverOf("short");
+  await site.restart();
+  expect([site.archiverOf("short"), site.prunes("short")]).toEqual([before, false]);
+  const count = site.server.requests.length;
+  await site.pass(20, 2000);
+  const paths = site.server.requests.slice(count).map(({ path }) => path);
+  expect(paths.filter((path) => /archiver|schedules\//u.test(path))).toEqual([]);
+});
