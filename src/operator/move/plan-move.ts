@@ -101,6 +101,8 @@ function planCopier(facts: Granted): MoveStep {
   }
   if (!isOwn) return record(move, { copies: withCopy(copies, target) });
   if (copier.exists) return enter(facts, move, "Copying", "Starting the copier");
+  if (!target.isAnnotatedCopy)
+    return tell(move, `Waiting for the operator to record the copy on Ensemble ${target.key}`);
   return isOpen(source) ? { kind: "startCopier" } : WAIT;
 }
 

@@ -14,8 +14,8 @@ import { entryOf, parseJson } from "../objects/secrets.ts";
 
 const RECORDS_ENTRY = "records.json";
 
-/** `home` is the key of the ensemble that had the data. */
-const COPY = v.object({ pathHash: v.string(), home: v.string() });
+/** By user name. `home` is the key of the ensemble that had the data. */
+export const COPIES = v.record(v.string(), v.object({ pathHash: v.string(), home: v.string() }));
 
 /**
  * The operator of 0.6.0 reads only format 1. So a later format only adds keys, has its number in
@@ -29,7 +29,7 @@ const RECORDS = v.object({
   revoked: v.exactOptional(v.array(v.string())),
   further: v.optional(v.record(v.string(), FURTHER_LOGIN)),
   holds: v.optional(v.record(v.string(), HOLD)),
-  copies: v.optional(v.record(v.string(), COPY)),
+  copies: v.optional(COPIES),
 });
 
 export interface Records {
@@ -44,7 +44,7 @@ export interface Records {
   /** Of the tenants that are moving, by user name; undefined if there are none. Since format 2. */
   readonly holds?: Readonly<Record<string, Hold>> | undefined;
   /** The subtrees that moves have left, by user name; undefined without any. Since format 2. */
-  readonly copies?: Readonly<Record<string, v.InferOutput<typeof COPY>>> | undefined;
+  readonly copies?: Readonly<v.InferOutput<typeof COPIES>> | undefined;
 }
 
 export function memberSecretOf(owner: Owner): Child["metadata"] {

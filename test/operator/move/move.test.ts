@@ -25,6 +25,12 @@ async function whenBlocked(world: ModelWorld, message: string): Promise<void> {
   expect(site.server.all("jobs")).toEqual([]);
 }
 
+function expectClosed({ site }: ModelWorld, copy: string, home: string): void {
+  expect(site.phase).toBe("MoveBlocked");
+  expect(site.message).toContain(`Create the claim again with ${home}/${home}`);
+  expect(site.fileOf(copy)).not.toContain(USER);
+}
+
 describe("A move", () => {
   test("leaves the source's data closed, and may return to it", async () => {
     const world = await ModelWorld.open(LOGINS);
@@ -257,12 +263,6 @@ describe("A claim that is created again, without its status,", () => {
     await world.pass(5);
   }
 
-  function expectClosed({ site }: ModelWorld, copy: string, home: string): void {
-    expect(site.phase).toBe("MoveBlocked");
-    expect(site.message).toContain(`Create the claim again with ${home}/${home}`);
-    expect(site.fileOf(copy)).not.toContain(USER);
-  }
-
   test("does not get the stale copy at the source", async () => {
     const world = await ModelWorld.open();
     world.site.claim("west");
@@ -294,6 +294,94 @@ describe("A claim that is created again, without its status,", () => {
     await recreate(world, "east", { passwordSecretName: "own" });
     expect(world.site.message).toContain("expected a new password");
     expect(world.site.fileOf("east")).not.toContain(CHOSEN);
+  });
+});
+
+describe("After Velero has restored both Ensembles and the claim,", () => {
+  /** The objects return without their status, and the operator's Secrets do not return. */
+  async function restore(world: ModelWorld, ensemble: string): Promise<void> {
+    const { site } = world;
+    await site.stopOperator();
+    const saved = site.server.all("ensembles");
+    for (const plural of ["ensembles", "ensembletenants", "secrets"])
+      for (const { metadata } of site.server.all(plural))
+        site.server.remove(plural, metadata.name, metadata.namespace);
+    await world.pass(5);
+    for (const { metadata, ...rest } of saved) {
+      const { name, namespace = "", annotations } = metadata;
+      site.server.create("ensembles", { ...rest, metadata: { name, namespace, annotations } });
+    }
+    site.claim(ensemble);
+    site.startOperator();
+    await world.pass(5);
+  }
+
+  test("the incomplete copy at the target stays closed, and the source serves", async () => {
+    const world = await ModelWorld.open();
+    world.startsPods = false;
+    world.site.claim("west");
+    await world.whenStep("Copying");
+    await restore(world, "west");
+    expectClosed(world, "west", "east");
+    await world.restartOperatorAfter(1);
+    await world.pass(2);
+    expectClosed(world, "west", "east");
+    await restore(world, "east");
+    await world.whenHome("east");
+  });
+
+  test("the target of a finished move serves, and its stale copy stays closed", async () => {
+    const world = await ModelWorld.open();
+    world.site.claim("west");
+    await world.whenHome("west");
+    await restore(world, "west");
+    await world.whenHome("west");
+    await restore(world, "east");
+    expectClosed(world, "east", "west");
+  });
+});
+
+describe("The annotation with an Ensemble's copies", () => {
+  const KEY = "ensemble.dev/tenant-copies";
+  const westOf = ({ site }: ModelWorld) => site.server.get("ensembles", "west", "west")!;
+
+  test("is written before a copier starts, and its refusal affects no client", async () => {
+    const world = await ModelWorld.open();
+    const { site } = world;
+    const refusal = { code: 403, reason: "Forbidden", message: "not today" };
+    site.server.refuses = ({ verb, path }) =>
+      verb === "PATCH" && path.includes("/ensembles/") ? refusal : null;
+    site.claim("west");
+    await world.pass(10);
+    expect(site.message).toContain("to record the copy on Ensemble west/west");
+    expect(site.server.all("jobs")).toEqual([]);
+    expect(world.ensembles.east.admits(site.secret()["password"]!)).toBe(true);
+    site.server.refuses = () => null;
+    await world.whenHome("west");
+    expect(JSON.stringify(westOf(world))).not.toContain(USER);
+  });
+
+  test("is added once for a record that only the members' Secret has", async () => {
+    const world = await ModelWorld.open();
+    const { site } = world;
+    world.startsPods = false;
+    site.claim("west");
+    await world.whenStep("Copying");
+    await site.stopOperator();
+    site.server.remove("ensembletenants", "app", "shop");
+    world.grant("west", {});
+    expect(westOf(world).metadata["annotations"]).toBeUndefined();
+    const count = site.server.requests.length;
+    site.startOperator();
+    await world.hurry(70);
+    const text = (westOf(world).metadata["annotations"] as Record<string, string>)[KEY]!;
+    expect(JSON.parse(text)).toMatchObject({
+      format: 1,
+      copies: { [USER]: { home: "east/east" } },
+    });
+    const later = site.server.requests.slice(count);
+    const writes = later.filter(({ verb, path }) => verb !== "GET" && path.includes("/ensembles/"));
+    expect(writes).toHaveLength(1);
   });
 });
 
