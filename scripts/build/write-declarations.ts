@@ -1,22 +1,19 @@
 /**
- * Writes the types of the library's entries, and of the files that these types refer to. They are
- * not checked here, because `npm run check:types` does that.
+ * Writes the types of the library's entries, and all that these types refer to. They are not
+ * checked here, because `npm run check:types` does that.
  *
- * There is one set, in `types/`, which counts as CommonJS: both kinds of modules can import that.
- * With a set for each kind, a client of the one would be no client for the other.
+ * They are in one file, which counts as CommonJS: both kinds of modules can import that.
+ * With a file for each kind, a client of the one would be no client for the other.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import ts from "typescript";
-import { pruneDeclarations } from "./prune-declarations.ts";
+import { JoinedDeclarations } from "./join-declarations.ts";
+
+const JOINED = "library/declarations";
 
 /** The types name these, whatever `lib` and `types` the user's project has. */
 const REFERENCES = [`lib="es2022"`, `lib="esnext.disposable"`, `types="node"`];
-
-/** Public signatures name these, but no user gets one. Their members refer to many internals. */
-const OPAQUE: Readonly<Record<string, string>> = {
-  "client/caller": `export declare class Caller {\n    private "#Caller";\n}\n`,
-};
 
 /** @param entries - files of `src/`, without their extension. */
 export function writeDeclarations(entries: readonly string[], dist: string): void {
@@ -25,18 +22,20 @@ export function writeDeclarations(entries: readonly string[], dist: string): voi
     writeFileSync(join(dist, file), text);
   };
   const program = createProgram(entries);
-  const texts = pruneDeclarations(
-    entries,
-    (file) => OPAQUE[file] ?? declare(program, `src/${file}.ts`),
-  );
-  for (const [file, text] of texts) write(`types/${file}.d.ts`, text);
-  write("types/package.json", `{ "type": "commonjs" }\n`);
+  const joined = new JoinedDeclarations((file) => declare(program, `src/${file}.ts`));
   for (const entry of entries) {
-    const target = posix.relative(posix.dirname(entry), `types/${entry}.js`);
-    const lines = REFERENCES.map((reference) => `/// <reference ${reference} />\n`);
-    const text = `${lines.join("")}export * from "./${target}";\n`;
-    for (const extension of ["d.ts", "d.cts"]) write(`${entry}.${extension}`, text);
+    const { values, types } = joined.addEntry(entry);
+    const target = `./${posix.relative(posix.dirname(entry), JOINED)}.cjs`;
+    const lines = [
+      ...REFERENCES.map((reference) => `/// <reference ${reference} />`),
+      `export { ${values.join(", ")} } from "${target}";`,
+      `export type { ${types.join(", ")} } from "${target}";`,
+    ];
+    for (const extension of ["d.ts", "d.cts"]) {
+      write(`${entry}.${extension}`, `${lines.join("\n")}\n`);
+    }
   }
+  write(`${JOINED}.d.cts`, joined.text);
 }
 
 function createProgram(entries: readonly string[]): ts.Program {

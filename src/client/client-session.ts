@@ -20,6 +20,7 @@ export abstract class ClientSession implements AsyncDisposable {
     tlsOf = (client) => client.#caller.tls;
   }
 
+  /** @internal */
   protected constructor(caller: Caller) {
     this.#caller = caller;
     caller.events.client = this;

@@ -14,7 +14,7 @@ import { onAbort } from "../system/index.ts";
 import { watchLoop } from "./watch-loop.ts";
 import { whileConnected } from "./retry.ts";
 
-type Check = Extract<TransactionResult, { type: "check" }>;
+export type Check = Extract<TransactionResult, { type: "check" }>;
 
 /** A hold, until `release`, until its session may have ended, or until its node is deleted. */
 export class Hold implements AsyncDisposable {

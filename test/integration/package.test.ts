@@ -151,6 +151,13 @@ test("the client's package needs no other, and is smaller than 1.5 MB", () => {
   expect(bytes).toBeLessThan(1_500_000);
 });
 
+test.for(Object.keys(TARBALLS))("the types of %s have no internal members", (name) => {
+  const file = join(folder, "node_modules", name, "dist/library/declarations.d.cts");
+  const text = readFileSync(file, "utf8");
+  expect(text).toContain("get sessionId(): bigint;");
+  expect(text).not.toMatch(/@internal|\b(?:watchAside|batchMax|tlsOf|Caller)\b/u);
+});
+
 test.for(Object.keys(TARBALLS))("%s gives the library, and loads nothing else", async (name) => {
   const program = `
     const { registerHooks } = require("node:module");
@@ -208,7 +215,7 @@ test.for([
   "--module esnext --moduleResolution bundler --skipLibCheck",
 ])("TypeScript finds the types with %s", async (flags) => {
   const program = `
-    import { Lock, Queue, type EnsembleClient, type Stat } from "ensemble";
+    import { Lock, Queue, Transaction, type EnsembleClient, type Stat } from "ensemble";
     import { startEnsemble } from "ensemble/testing";
     import { connect } from "ensemble-client";
     export async function run(): Promise<Stat | null> {
@@ -219,6 +226,8 @@ test.for([
       const client = await connect(ensemble.connectString);
       // @ts-expect-error The types are not 'any'.
       await client.create(1);
+      // @ts-expect-error Only a client makes one.
+      new Transaction();
       return client.exists("/");
     }`;
   const files = ["typed.cts", "typed.mts"];

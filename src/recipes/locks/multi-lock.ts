@@ -1,14 +1,12 @@
 /** Acquires several locks, all or none. Locks are taken in path order, which prevents deadlock. */
 import { ZkError, checkArgument, is } from "../../client/index.ts";
-import type { EnsembleClient, Transaction, TransactionResult } from "../../client/index.ts";
+import type { EnsembleClient, Transaction } from "../../client/index.ts";
 import { onAbort } from "../../system/index.ts";
 import type { AcquireOptions } from "./contend.ts";
 import { checkClient } from "../checks.ts";
-import { Hold } from "../hold.ts";
+import { Hold, type Check } from "../hold.ts";
 import { Lock, readLockOptions, type LockOptions } from "./lock.ts";
 import { runWhileHeld, type HeldWork } from "./run-while-held.ts";
-
-type Check = Extract<TransactionResult, { type: "check" }>;
 
 /** The holds of several locks, as one. */
 export class MultiHold implements AsyncDisposable {
