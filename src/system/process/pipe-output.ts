@@ -52,7 +52,7 @@ export class PipeOutput extends Writable {
   }
 
   override _writev(pieces: Piece[], done: Done): void {
-    const bytes = Buffer.concat(pieces.map(bytesOf));
+    const bytes = join(pieces.map(bytesOf));
     let failure: Error | undefined;
     try {
       const rest = bytes.subarray(this.#writeDirectly(bytes));
@@ -97,6 +97,11 @@ export class PipeOutput extends Writable {
 
 function bytesOf({ chunk, encoding }: Piece): Buffer {
   return typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk;
+}
+
+/** `Buffer.concat` would copy a single buffer too. */
+function join(buffers: readonly Buffer[]): Buffer {
+  return (buffers.length === 1 ? buffers[0] : undefined) ?? Buffer.concat(buffers);
 }
 
 /** Opens a pipe again, with flags of its own. Null for a socket, another user, or without /proc. */

@@ -2,43 +2,64 @@
  * A thread that writes to one descriptor, and waits for the reader as long as it takes. Unlike a
  * write in libuv's pool, it holds up no fsync, and a process that is crashing can wait for it
  * without running its event loop.
+ *
+ * The two threads meet in shared memory, because a message costs more than the write itself.
  */
 import type { Worker } from "node:worker_threads";
 
 /** The state of a write in progress. Afterwards it is 0, or libuv's negative error number. */
 const BUSY = 1;
 
+/** A longer write is handed over in pieces. */
+const PIECE_BYTES_MAX = 128 * 1024;
+
+interface Shared {
+  readonly state: Int32Array;
+  /** The bytes to write, and their number. The thread owns both while it is busy. */
+  readonly piece: Uint8Array;
+  readonly length: Int32Array;
+}
+
 /** Runs in the thread as source text, so it must use nothing of this module. */
 function serveWrites(): void {
   const threads = process.getBuiltinModule("node:worker_threads");
   const { writeSync } = process.getBuiltinModule("node:fs");
-  const { descriptor, state } = threads.workerData as { descriptor: number; state: Int32Array };
+  const given = threads.workerData as Shared & { descriptor: number; busy: number };
+  const { descriptor, busy, state, piece, length } = given;
   const pauseMsMax = 50;
-  threads.parentPort?.on("message", (bytes: Uint8Array) => {
-    let result = 0;
-    let pauseMs = 1;
-    for (let offset = 0; offset < bytes.length && result === 0;) {
+  const writePiece = (end: number): number => {
+    for (let offset = 0, pauseMs = 1; offset < end;) {
       try {
-        offset += writeSync(descriptor, bytes, offset);
+        offset += writeSync(descriptor, piece, offset, end - offset);
         pauseMs = 1;
       } catch (error) {
         const { code, errno } = error as { code: string; errno: number };
-        if (code === "EAGAIN") {
-          // Another program has made the descriptor non-blocking. Nothing ends this wait early.
-          Atomics.wait(state, 1, 0, pauseMs);
-          pauseMs = Math.min(2 * pauseMs, pauseMsMax);
-        } else result = errno;
+        if (code !== "EAGAIN") return errno;
+        // Another program has made the descriptor non-blocking. Nothing ends this wait early.
+        Atomics.wait(length, 0, end, pauseMs);
+        pauseMs = Math.min(2 * pauseMs, pauseMsMax);
       }
     }
+    return 0;
+  };
+  for (let result = 0; ;) {
+    while (Atomics.load(state, 0) !== busy) Atomics.wait(state, 0, result);
+    result = writePiece(Atomics.load(length, 0));
     Atomics.store(state, 0, result);
-    Atomics.notify(state, 0);
-    threads.parentPort?.postMessage(null);
-  });
+    // Only a process that has stopped waiting needs to hear it in its event loop.
+    if (Atomics.notify(state, 0) === 0) threads.parentPort?.postMessage(null);
+  }
 }
 
 export class WriterThread {
-  readonly #state = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
+  readonly #shared: Shared = {
+    state: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)),
+    piece: new Uint8Array(new SharedArrayBuffer(PIECE_BYTES_MAX)),
+    length: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)),
+  };
   readonly #worker: Worker;
+  /** The part of the write in progress that the thread has not got yet. */
+  #rest: Uint8Array | undefined;
   #done: ((error?: Error) => void) | undefined;
   #hasFailed = false;
 
@@ -48,7 +69,7 @@ export class WriterThread {
     this.#worker = new threads.Worker(`(${serveWrites.toString()})()`, {
       name: "writer",
       eval: true,
-      workerData: { descriptor, state: this.#state },
+      workerData: { descriptor, busy: BUSY, ...this.#shared },
       env: {},
       execArgv: [],
       // By default it reserves so much address space that a process under `ulimit -v` aborts.
@@ -76,25 +97,41 @@ export class WriterThread {
   /** Starts a write. The previous one must be done. */
   write(bytes: Uint8Array, done: (error?: Error) => void): void {
     this.#done = done;
-    Atomics.store(this.#state, 0, BUSY);
-    // A view would be sent with all the memory behind it.
-    const copy = new Uint8Array(bytes);
-    this.#worker.postMessage(copy, [copy.buffer]);
+    this.#handOver(bytes);
     this.#worker.ref();
   }
 
   /** Blocks until the write is done, and then calls its `done`, or until the time is up. */
   wait(timeoutMs: number): void {
     const endMs = performance.now() + timeoutMs;
-    // The notification of the previous write may arrive only now.
-    while (Atomics.wait(this.#state, 0, BUSY, endMs - performance.now()) === "ok");
-    const errno = Atomics.load(this.#state, 0);
-    if (errno !== BUSY) this.#finish(errno === 0 ? undefined : writeError(errno));
+    const { state } = this.#shared;
+    for (;;) {
+      // The notification of the previous piece may arrive only now.
+      while (Atomics.wait(state, 0, BUSY, endMs - performance.now()) === "ok");
+      const errno = Atomics.load(state, 0);
+      if (errno === BUSY) return;
+      if (errno !== 0 || this.#rest === undefined) {
+        this.#finish(errno === 0 ? undefined : writeError(errno));
+        return;
+      }
+      this.#handOver(this.#rest);
+    }
+  }
+
+  #handOver(bytes: Uint8Array): void {
+    const { state, piece, length } = this.#shared;
+    const count = Math.min(bytes.length, piece.length);
+    piece.set(bytes.subarray(0, count));
+    this.#rest = count < bytes.length ? bytes.subarray(count) : undefined;
+    Atomics.store(length, 0, count);
+    Atomics.store(state, 0, BUSY);
+    Atomics.notify(state, 0);
   }
 
   #finish(error: Error | undefined): void {
     const done = this.#done;
     this.#done = undefined;
+    this.#rest = undefined;
     this.#worker.unref();
     done?.(error);
   }
