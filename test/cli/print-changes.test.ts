@@ -79,6 +79,28 @@ test("a transaction and a snapshot are printed as any other JSON result", async 
   );
 });
 
+test("a transaction takes no field from a similar one before it", async () => {
+  const entries = ["a", "b"].map((id) => ({ perms: 1, id: { scheme: "ip", id } }));
+  const first = {
+    ...deletion(1),
+    changes: [{ type: "setAcl", path: "/a", acl: entries } as const],
+  };
+  const sets: ChangeSet[] = [
+    first,
+    first,
+    { ...first, history: "other" },
+    { ...first, history: "other", timeMs: 2 },
+    { ...first, changes: [{ type: "setAcl", path: "/a", acl: entries.toReversed() }] },
+  ];
+  const { output, writes } = recordWrites();
+  for (const set of sets) printTransaction(set, output);
+  await nextTurn();
+  const lines = writes.join("").trimEnd().split("\n");
+  expect(lines.map((line): unknown => JSON.parse(line))).toMatchObject(
+    sets.map(({ history, timeMs, changes }) => ({ history, time: timeText(timeMs), changes })),
+  );
+});
+
 test("timeText() agrees with Date within a second, across seconds and at the ends of the range", () => {
   for (const timeMs of [
     0,

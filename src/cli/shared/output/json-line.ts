@@ -7,8 +7,8 @@ import { isUtf8 } from "node:buffer";
 import { escapeJson } from "../../../base/index.ts";
 import { formatHex } from "../../../wire/index.ts";
 
-/** Matches a quote, a backslash, and all that is not printable ASCII. */
-const NEEDS_ESCAPE = /[^ !#-[\]-~]/u;
+/** Matches printable ASCII without quotes and backslashes, which JSON takes as it is. */
+const PLAIN = /^[ !#-[\]-~]*$/u;
 
 /** Returns the JSON of `result`, without a line end. Control and hidden characters are escaped. */
 export function formatJsonLine(result: unknown): string {
@@ -17,12 +17,14 @@ export function formatJsonLine(result: unknown): string {
 
 /** Gives the same as `formatJsonLine`, but several times faster for ordinary text. */
 export function formatJsonText(text: string | null): string {
-  return text === null || NEEDS_ESCAPE.test(text) ? escapeJson(JSON.stringify(text)) : `"${text}"`;
+  return text !== null && PLAIN.test(text) ? `"${text}"` : escapeJson(JSON.stringify(text));
 }
 
 /** Gives the same as `formatJsonLine`, for bulk data. */
 export function formatJsonData(data: Buffer | null): string {
   if (data === null) return "null";
+  const text = data.latin1Slice(0, data.length);
+  if (PLAIN.test(text)) return `{"text":"${text}"}`;
   const json = dataToJson(data);
   return "text" in json ? `{"text":${formatJsonText(json.text)}}` : `{"base64":"${json.base64}"}`;
 }
