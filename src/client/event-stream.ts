@@ -10,6 +10,11 @@ export class EventStream<T> {
   #wake: () => void = () => undefined;
   #hasEnded = false;
 
+  /** The number of events that the reader has not taken yet. */
+  get size(): number {
+    return this.#pending.size;
+  }
+
   /** Adds an event, which replaces an earlier one with the same key. */
   push(key: unknown, event: T): void {
     this.#pending.delete(key);

@@ -138,6 +138,24 @@ describe.each(["pipe", "socket"] as const)("on a %s", (kind) => {
     expect(await run.exit).toEqual([0, null]);
   });
 
+  test("watch keeps its session for a stalled reader, and accounts for each event", async () => {
+    const path = `/${kind}-backlog`;
+    const child = `${path}/${"x".repeat(10_000)}`;
+    for (const each of [path, child]) await client.create(each);
+    const run = start(["watch", "-R", "--count", "2000", path]);
+    await run.readUntil("Watching");
+    run.child.stdout.pause();
+    await Promise.all(Array.from({ length: 2000 }, () => client.setData(child, "")));
+    const output = (await run.readAll()).replaceAll(child, "CHILD");
+    const printed = output.match(/Z {2}changed {3}CHILD\n/gu)?.length ?? 0;
+    const dropped = /Events dropped: (\S+)\n.*Z {2}resumed/gu;
+    const counts = [...output.matchAll(dropped)].map(([, count]) => count!.replace(",", ""));
+    expect(counts).not.toEqual([]);
+    expect(counts.reduce((sum, count) => sum + Number(count), printed)).toBe(2000);
+    expect(output).not.toContain("The session is");
+    expect(await run.exit).toEqual([0, null]);
+  });
+
   test("a stalled reader keeps a server neither from writing nor from stopping", async () => {
     const server = await startServer(FLOOD);
     await server.signal();

@@ -53,6 +53,8 @@ export interface ShellContext extends ShellSetting {
   readonly newWatch: () => Watcher;
   /** Prints an event. Unlike with `newWatch`, a single command does not wait for the event. */
   readonly printEvent: Watcher;
+  /** Wraps a watcher that prints the events of a persistent watch: see `limitBacklog`. */
+  readonly limitBacklog: (path: string, print: Watcher) => Watcher;
   /** Runs another line, as `redo` does. */
   readonly runLine: (line: string) => Promise<void>;
   /**

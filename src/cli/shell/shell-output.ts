@@ -3,11 +3,12 @@ import type { WatchEvent, WatchEventType } from "../../client/index.ts";
 import { escapeForTerminal } from "../../system/index.ts";
 import type { Screen } from "../shared/output/command-deps.ts";
 import { Output, type OutputFlags } from "../shared/output/output.ts";
+import { limitBacklog } from "./limit-backlog.ts";
 import type { ShellContext, ShellSetting } from "./shell-context.ts";
 
 export type ShellOutput = Pick<
   ShellContext,
-  "isJson" | "show" | "printData" | "remark" | "progress" | "printEvent"
+  "isJson" | "show" | "printData" | "remark" | "progress" | "printEvent" | "limitBacklog"
 >;
 
 export function createOutput({ session, deps }: ShellSetting, flags: OutputFlags): ShellOutput {
@@ -23,6 +24,7 @@ export function createOutput({ session, deps }: ShellSetting, flags: OutputFlags
   return {
     isJson: output.isJson,
     progress: output.progress,
+    limitBacklog: (path, print) => limitBacklog({ stdout, output }, path, print),
     show,
     printData: (data) => {
       if (!output.isJson) stdout.write(stdout.isTTY === true ? escapeForTerminal(data) : data);

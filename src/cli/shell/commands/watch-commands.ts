@@ -12,14 +12,14 @@ export const addWatch: ShellCommand = {
     },
   ],
   words: ["path"],
-  run: async ({ client, session, show, printEvent, remark, isSingle }, args) => {
+  run: async ({ client, session, show, printEvent, limitBacklog, remark, isSingle }, args) => {
     const mode = (args.flags.get("-m") ?? "PERSISTENT_RECURSIVE").toUpperCase();
     if (mode !== "PERSISTENT" && mode !== "PERSISTENT_RECURSIVE") {
       throw usageError(addWatch, `'${mode}' is not a mode`);
     }
     const recursive = mode === "PERSISTENT_RECURSIVE";
     const path = session.resolve(wordAt(args, 0));
-    await client.addWatch(path, printEvent, { recursive });
+    await client.addWatch(path, limitBacklog(path, printEvent), { recursive });
     show({ path, recursive });
     if (isSingle) remark("The watch ends now, with this command's session; 'watch' keeps running");
   },

@@ -3,15 +3,11 @@
  * after each change. Runs never overlap; changes of one node during a run cause one more run.
  */
 import { wrongValue, EnsembleError } from "../../../base/index.ts";
-import {
-  EventStream,
-  hasCode,
-  type WatchEvent,
-  type WatchEventType,
-} from "../../../client/index.ts";
+import { hasCode, type WatchEvent, type WatchEventType } from "../../../client/index.ts";
 import { checkVariables } from "../../../system/process/index.ts";
 import { stdioWith } from "../../../system/watchdog/index.ts";
 import { readCount } from "../../shared/option-values.ts";
+import { PendingRuns } from "../pending-runs.ts";
 import { runProgram } from "../run-program.ts";
 import { wordAt, type ShellCommand } from "../shell-command.ts";
 import type { ShellContext } from "../shell-context.ts";
@@ -22,7 +18,7 @@ const names: Readonly<Record<WatchEventType, string>> = {
   nodeDeleted: "deleted",
   nodeDataChanged: "changed",
   nodeChildrenChanged: "children",
-  // Changes made while disconnected produced no events.
+  // Changes may have been missed: while disconnected, or behind a slow reader or command.
   watchSet: "resumed",
   watchLost: "lost",
 };
@@ -69,9 +65,10 @@ export const watch: ShellCommand = {
 };
 
 async function follow(context: ShellContext, wanted: Watch, signal: AbortSignal): Promise<void> {
-  const { client, show, remark, deps } = context;
+  const { client, remark, limitBacklog } = context;
   const { path, recursive, countMax, program } = wanted;
-  const pending = new EventStream<WatchEvent>();
+  const pending = new PendingRuns(path, remark);
+  const print = limitBacklog(path, (event) => printLine(context, event));
   let count = 0;
   const denied = new AbortController();
   const watcher = (event: WatchEvent): void => {
@@ -85,11 +82,8 @@ async function follow(context: ShellContext, wanted: Watch, signal: AbortSignal)
     }
     if (event.type !== "watchLost" && count < countMax) {
       count += 1;
-      const time = new Date(deps.clock.wallMs()).toISOString();
-      show({ time, event: event.type, path: event.path }, () => [
-        `${time}  ${names[event.type].padEnd(8)}  ${event.path}`,
-      ]);
-      if (program.length > 0) pending.push(event.path, event);
+      print(event);
+      if (program.length > 0) pending.add(event);
     }
     if (event.type === "watchLost" || count === countMax) pending.end();
   };
@@ -108,6 +102,11 @@ async function follow(context: ShellContext, wanted: Watch, signal: AbortSignal)
   if (count === countMax) return;
   denied.signal.throwIfAborted();
   throw new EnsembleError("notServing", `Cannot watch '${path}': the session is ${client.state}`);
+}
+
+function printLine({ show, deps }: ShellContext, { type, path }: WatchEvent): void {
+  const time = new Date(deps.clock.wallMs()).toISOString();
+  show({ time, event: type, path }, () => [`${time}  ${names[type].padEnd(8)}  ${path}`]);
 }
 
 async function react(
