@@ -5,18 +5,20 @@
  */
 import { CONDITIONS } from "../../../src/operator/api/conditions.ts";
 import { ENSEMBLE_SCHEMA } from "../../../src/operator/api/ensemble-schema.ts";
-import { describeSpec, describeStatus, fieldsOf, row } from "./describe-fields.ts";
+import { VALUE_TERMS, fieldsOf, row, type FieldTables } from "./describe-fields.ts";
 import { toJsonSchema } from "./json-schema.ts";
 
 const ROOT = toJsonSchema(ENSEMBLE_SCHEMA);
 
 /** Returns the page without its title. */
-export function describeEnsembleApi(): string {
+export function describeEnsembleApi(tables: FieldTables): string {
   const { spec, status } = ROOT.properties ?? {};
   return [
     "## Spec",
     "",
-    ...describeSpec(spec ?? {}),
+    VALUE_TERMS,
+    "",
+    ...tables.describeSpec({ kind: "Ensemble", link: "ensemble.md#spec" }, spec ?? {}),
     "",
     "## Validation rules",
     "",
@@ -28,7 +30,7 @@ export function describeEnsembleApi(): string {
     "",
     "## Status",
     "",
-    ...describeStatus(status ?? {}),
+    ...tables.describeStatus({ kind: "Ensemble", link: "ensemble.md#status" }, status ?? {}),
     "",
     "## Conditions",
     "",
@@ -45,10 +47,14 @@ function describeRules(): string[] {
     { path: "spec", schema: ROOT.properties?.["spec"] ?? {} },
     ...fieldsOf("spec", ROOT.properties?.["spec"] ?? {}),
   ];
-  return nodes.flatMap(({ path, schema }) =>
-    (schema["x-kubernetes-validations"] ?? []).map(({ message }) =>
-      row([path === "" ? "the object" : `\`${path}\``, message]),
-    ),
+  const rules = nodes.flatMap(({ path, schema }) =>
+    (schema["x-kubernetes-validations"] ?? []).map(({ message }) => ({
+      place: path === "" ? "the object" : `\`${path}\``,
+      message,
+    })),
+  );
+  return [...Map.groupBy(rules, ({ message }) => message)].map(([message, uses]) =>
+    row([uses.map(({ place }) => place).join(", "), message]),
   );
 }
 

@@ -4,12 +4,11 @@ import { ExitCode } from "../exit-code.ts";
 import { describeCommands } from "../shell/commands.ts";
 import {
   CommandManual,
-  code,
   describeOverview,
+  linkCommands,
   listedCommands,
-  row,
-  table,
 } from "./describe-commands.ts";
+import { code, row, table } from "./markdown.ts";
 
 const meanings: Readonly<Record<keyof typeof ExitCode, string>> = {
   ok: "success",
@@ -89,12 +88,13 @@ export function formatCommandPage(program: Command): string {
     describeShell(),
     "## The kubectl plugin",
     "`kubectl ensemble` and `ensemble kubectl` are the same [plugin](../kubernetes/plugin.md).",
-    ...plugin.map(describeOverview),
+    ...plugin.map((each) => `Its commands are ${linkCommands(each).join(", ")}.`),
     manual.describe(plugin),
     "## Commands that Kubernetes runs",
     "`ensemble --help` does not list these.",
     manual.describe(hidden),
     "## Shared options",
+    "An option or argument means this in each command that links to it.",
     manual.describeShared(),
   ];
   return `${sections.join("\n\n")}\n`;
