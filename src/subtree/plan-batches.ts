@@ -3,6 +3,7 @@ import type { TransactionOp } from "../client/index.ts";
 import { joinPath } from "../wire/index.ts";
 import type { ImportStep } from "./plan-steps.ts";
 import { raiseOps } from "./rules/index.ts";
+import type { Lifetime, SubtreeNode } from "./subtree-table.ts";
 
 /** Operations that are sent together. Those of a `multi` are all executed, or none. */
 export type Batch =
@@ -57,12 +58,9 @@ export function* batchSteps(steps: Iterable<ImportStep>): Generator<Batch> {
 function* unitsOf(step: Exclude<ImportStep, SetAcl>): Generator<TransactionOp[]> {
   const { path } = step;
   switch (step.type) {
-    case "create": {
-      const { data, acl, kind, ttlMs } = step.node;
-      const mode = kind === "ttl" ? "persistentWithTtl" : kind;
-      yield [{ type: "create", path, data, acl, mode, ...(ttlMs === null ? {} : { ttlMs }) }];
+    case "create":
+      yield [createOp(path, step.node)];
       break;
-    }
     case "raise": {
       const unit = raiseOps(joinPath(path, step.name));
       for (let count = 0; count < step.count; count++) yield unit;
@@ -75,6 +73,14 @@ function* unitsOf(step: Exclude<ImportStep, SetAcl>): Generator<TransactionOp[]>
       yield [{ type: "delete", path, version: step.version }];
       break;
   }
+}
+
+export function createOp(
+  path: string,
+  { data, acl, kind, ttlMs }: Pick<SubtreeNode, "data" | "acl"> & Lifetime,
+): TransactionOp {
+  const mode = kind === "ttl" ? "persistentWithTtl" : kind;
+  return { type: "create", path, data, acl, mode, ...(ttlMs === null ? {} : { ttlMs }) };
 }
 
 export function sizeOf(op: TransactionOp): number {

@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { setImmediate as pause } from "node:timers/promises";
 import { AclTable, NodeKind, NodeTable, ZNode, setHashSecret, ttlOf } from "../tree/index.ts";
-import { ttlOwner, type DataTree } from "../tree/index.ts";
+import { nodeKind, ttlOwner, type DataTree } from "../tree/index.ts";
 import { CONTAINER_OWNER, encodeData, type Acl } from "../wire/index.ts";
 
 const PAGE_BITS = 12;
@@ -22,6 +22,14 @@ export interface SubtreeNode {
   readonly ttlMs: number | null;
   /** The number that the next sequential child gets. */
   readonly counter: number;
+}
+
+export type Lifetime = Pick<SubtreeNode, "kind" | "ttlMs">;
+
+export function lifetimeOf(storedOwner: bigint): Lifetime {
+  const kind = nodeKind(storedOwner);
+  if (kind === NodeKind.ttl) return { kind: "ttl", ttlMs: ttlOf(storedOwner) };
+  return { kind: kind === NodeKind.container ? "container" : "persistent", ttlMs: null };
 }
 
 /** Rows are never removed. A `NodeList` says which of them belong to a subtree. */
@@ -79,14 +87,12 @@ export class SubtreeTable {
   }
 
   nodeAt(row: number): SubtreeNode {
-    const { data, aclIndex, kind, ephemeralOwner, cversion } = this.at(row);
-    const isTtl = kind === NodeKind.ttl;
+    const { data, aclIndex, storedOwner, cversion } = this.at(row);
     return {
       subpath: this.subpathAt(row),
       data,
       acl: this.acls.get(aclIndex),
-      kind: isTtl ? "ttl" : kind === NodeKind.container ? "container" : "persistent",
-      ttlMs: isTtl ? ttlOf(ephemeralOwner) : null,
+      ...lifetimeOf(storedOwner),
       // A counter that has passed its end is negative; it has the same lower bits.
       counter: cversion & 0x7fffffff,
     };

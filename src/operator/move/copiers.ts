@@ -20,6 +20,7 @@ const COPIER_REPORT = v.object({
   state: v.picklist(["behind", "caughtUp", "verified"]),
   detail: v.optional(v.string()),
   awaitsSessions: v.optional(v.boolean()),
+  isBlocked: v.optional(v.boolean()),
 });
 
 /** A copier listens only some time after its container has started. */

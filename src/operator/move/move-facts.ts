@@ -50,6 +50,7 @@ export interface CopierFacts {
     readonly state: "behind" | "caughtUp" | "verified";
     readonly detail?: string | undefined;
     readonly awaitsSessions?: boolean | undefined;
+    readonly isBlocked?: boolean | undefined;
   };
 }
 

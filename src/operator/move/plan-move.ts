@@ -109,7 +109,8 @@ function planCopier(facts: Granted): MoveStep {
 function planStop(facts: Granted): MoveStep {
   const { move, source, target, copier } = facts;
   if (copier.lacksSecret === true) return { kind: "startCopier" };
-  if (copier.report?.state !== "caughtUp") return tell(move, describe(copier), copier.isRefused);
+  if (copier.report?.state !== "caughtUp")
+    return tell(move, describe(copier), copier.report?.isBlocked ?? copier.isRefused);
   const obstacle = findOldMembers(facts);
   if (obstacle !== undefined) return tell(move, obstacle, true);
   if (!isOpen(source) || !holds(target, "arriving", move))

@@ -11,6 +11,7 @@ import { pathAt } from "../subtree-format.ts";
 import { parentSubpath } from "../subtree-table.ts";
 import type { Counters } from "./counters.ts";
 import { HeldCopies } from "./held-copies.ts";
+import { hasSameKind, isSpent } from "./kinds.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
@@ -26,7 +27,10 @@ const refusals = [
   "badArguments",
   "quotaExceeded",
   "noChildrenForEphemerals",
+  "unimplemented",
 ] as const;
+
+const NO_TTL = "TTL znodes are disabled at the target. Set extendedTypesEnabled=true there";
 
 export interface CopierParts {
   readonly target: Target;
@@ -115,7 +119,7 @@ export class Copier {
   }
 
   isStale(subpath: string): boolean {
-    return this.#stale.has(subpath);
+    return this.#stale.has(subpath) || this.#parts.writer.isPurging(subpath);
   }
 
   replaying(subpath: string): void {
@@ -202,19 +206,32 @@ export class Copier {
   }
 
   async #visit(subpath: string, visit: Visit, done: Promise<void>): Promise<Iterable<string>> {
-    const { reader, counters } = this.#parts;
+    const { reader, writer, counters, status } = this.#parts;
+    // A recursive visit follows the purge.
+    if (writer.isPurging(subpath)) return [];
     const isDeep = this.#deep.delete(subpath);
-    const orphans = this.#orphans.get(subpath) ?? [];
+    const orphans = [...(this.#orphans.get(subpath) ?? [])];
     this.#orphans.delete(subpath);
+    const keepForNextVisit = (): void => {
+      if (isDeep) this.#deep.add(subpath);
+      for (const orphan of orphans) this.#waitFor(subpath, orphan);
+    };
     const staleToken = this.#stale.get(subpath);
-    const pair = await reader.read(subpath, done);
-    if (typeof pair === "string") {
-      this.#report(subpath, "unreadable", pair);
+    const seen = await reader.read(subpath, done);
+    if (typeof seen === "string") {
+      this.#report(subpath, "unreadable", seen);
       counters.suspectParentOf(subpath);
       // No event has told of the changes below it.
       this.#deep.add(subpath);
-      return [...orphans].filter((orphan) => this.#unlockedFor.has(orphan));
+      return orphans.filter((orphan) => this.#unlockedFor.has(orphan));
     }
+    // The target would remove such a copy again, so it is created only for a child.
+    const isLeftOut =
+      seen.copy === null &&
+      seen.original !== null &&
+      orphans.length === 0 &&
+      isSpent(seen.original, status.clock.wallMs());
+    const pair = isLeftOut ? { ...seen, original: null } : seen;
     const { step, conflict } = this.plan(subpath, pair);
     if (step !== undefined || conflict !== undefined) await this.awaitReplay?.();
     // An ACL takes several requests, and the replay must not write between them, nor end them.
@@ -224,8 +241,7 @@ export class Copier {
     const isOutdated = visit.replay === "done" && this.#stale.has(subpath);
     if (mustExcludeReplay || isOutdated) {
       this.#stale.set(subpath, {});
-      if (isDeep) this.#deep.add(subpath);
-      for (const orphan of orphans) this.#waitFor(subpath, orphan);
+      keepForNextVisit();
       return [subpath];
     }
     const { next, hasCopy } =
@@ -236,7 +252,8 @@ export class Copier {
     if (isSettled) this.#stale.delete(subpath);
     if (!hasCopy) {
       counters.suspectParentOf(subpath);
-      return next;
+      if (pair.original !== null) keepForNextVisit();
+      return isLeftOut && isDeep ? this.#descend(next, await reader.children(subpath, seen)) : next;
     }
     const children = isDeep || pair.copy === null ? await reader.children(subpath, pair) : [];
     return this.#descend([...next, ...orphans], children);
@@ -264,6 +281,8 @@ export class Copier {
       const copied = options.filter.hasAll ? original.stat.numChildren : 0;
       const reached = copy === null ? copied : counterOf(copy.stat);
       if (counterOf(original.stat) > reached) counters.suspect(subpath);
+      const isMisfit = copy?.stat.ephemeralOwner === 0n && !hasSameKind(original, copy);
+      if (isMisfit) return { step: { type: "purge" } };
     } else if (copy === null) counters.suspectParentOf(subpath);
     return this.planStep(subpath, pair, this.#held.keepsOpen(subpath, pair));
   }
@@ -312,6 +331,10 @@ export class Copier {
     status.solved(subpath);
     this.#unlockedFor.delete(subpath);
     this.#overQuota.delete(subpath);
+    if (step?.type === "purge") {
+      this.#deep.add(subpath);
+      return { next: [subpath], hasCopy: false };
+    }
     if (original === null) {
       const hasCopy = copy !== null && step?.type !== "delete";
       return { next: hasCopy ? [] : [parentSubpath(subpath)], hasCopy };
@@ -357,7 +380,7 @@ export class Copier {
     const isRefusal = error instanceof ZkError && hasCode(error, ...refusals);
     if (!isRefusal && !(error instanceof AclReplaced)) throw error;
     if (hasCode(error, "quotaExceeded")) this.#overQuota.add(subpath);
-    this.#report(subpath, "refused", error.message);
+    this.#report(subpath, "refused", hasCode(error, "unimplemented") ? NO_TTL : error.message);
     return [];
   }
 

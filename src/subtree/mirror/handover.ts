@@ -51,6 +51,8 @@ export interface HandoverReport {
   readonly detail?: string;
   /** Whether only ephemeral znodes are left, whose sessions have yet to end. */
   readonly awaitsSessions?: boolean;
+  /** Whether a znode cannot be copied until somebody acts. */
+  readonly isBlocked?: boolean;
 }
 
 export class Handover {
@@ -62,6 +64,8 @@ export class Handover {
   #verifier: Verifier | undefined;
   #finishing: Promise<HandoverReport> | undefined;
   #isSourceStopped = false;
+  /** The copies up to this zxid of the target had an original after the stop. */
+  #equalZxid = 0n;
 
   constructor(options: HandoverOptions, status: MirrorStatus) {
     this.#options = options;
@@ -119,6 +123,7 @@ export class Handover {
     this.#isSourceStopped ||= await mayRead(asStopped, source.root);
     if (!this.#isSourceStopped) return behind("The source has not committed the stop");
     if (!this.#stopMirror.signal.aborted) {
+      this.#equalZxid = verifier.targetZxid;
       const differences = await verifier.check();
       const left = differences.find(({ writes }) => writes > 0) ?? differences[0];
       if (left !== undefined)
@@ -127,18 +132,26 @@ export class Handover {
     }
     // Only a check after the mirror's last write counts.
     await this.#mirroring;
-    const [changed] = await verifier.check();
+    const changed = (await verifier.check()).find((one) => !this.#hasExpiredAtSource(one));
     if (changed === undefined) return { state: "verified" };
     const message = `The subtree has changed after the last copy. ${this.#describe(changed)}`;
     this.#failure.reject(new MirrorError("conflict", message));
     return behind(message);
   }
 
+  /** A stopped source still removes containers and TTL znodes. So will the target. */
+  #hasExpiredAtSource({ original, copy }: Difference): boolean {
+    if (original !== null || copy?.stat.ephemeralOwner !== 0n) return false;
+    return copy.storedOwner !== 0n && copy.stat.czxid <= this.#equalZxid;
+  }
+
   async #withVerifier(
     work: (verifier: Verifier) => Promise<HandoverReport>,
   ): Promise<HandoverReport> {
     const [problem] = this.#status.progress().problems;
-    if (problem !== undefined) return behind(`Cannot copy '${problem.path}': ${problem.reason}`);
+    if (problem !== undefined) {
+      return { ...behind(`Cannot copy '${problem.path}': ${problem.reason}`), isBlocked: true };
+    }
     if (this.#verifier === undefined) {
       const { phase } = this.#status.report();
       const [reason = "Verifying all znodes"] = this.#status.findProblems();

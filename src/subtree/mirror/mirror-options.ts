@@ -51,7 +51,8 @@ export interface MirrorOptions {
   readonly acceptsSource: boolean;
   /**
    * Whether the caller keeps all other clients from the target. The mirror then stores no state
-   * there, takes every znode for its own, and raises versions to those of the source.
+   * there, takes every znode for its own, raises versions to those of the source, and keeps the
+   * kinds of znodes.
    *
    * @default false
    */

@@ -5,6 +5,7 @@
 import { setMaxListeners } from "node:events";
 import { messageOf } from "../../base/index.ts";
 import { hasCode, type ChangeSet, type WatchEventType, type Watcher } from "../../client/index.ts";
+import { withStoredOwner } from "../../client/index.ts";
 import { Lock, orNull, pauseBeforeRetry, unlessAborted, type Hold } from "../../recipes/index.ts";
 import { openAcl } from "../../wire/index.ts";
 import { Target } from "../rules/index.ts";
@@ -12,6 +13,7 @@ import { subpathIn } from "../subtree-format.ts";
 import { checkRoom } from "./check-room.ts";
 import { Copier, type CopierParts } from "./copier.ts";
 import { Counters } from "./counters.ts";
+import { requireKinds } from "./kinds.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions, Sides } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
@@ -86,6 +88,7 @@ export class MirrorRun {
     const status = this.#status;
     const ending = this.#ending;
     const origin = await this.#readOrigin();
+    if (options.isExclusive) await requireKinds(this.#sides);
     const fence = options.isExclusive ? null : await this.#claimTarget(target, origin);
     const state = fence?.state ?? null;
     const writer = new TargetWriter(target, fence, ending.signal);
@@ -180,7 +183,13 @@ export class MirrorRun {
     await client.sync();
     const { signal } = this.#ending;
     const progressMs = PROGRESS_MS[name];
-    const changes = client.changes(root, { after: client.lastZxidSeen, progressMs, signal });
+    const kinds = this.#options.isExclusive ? withStoredOwner : {};
+    const changes = client.changes(root, {
+      after: client.lastZxidSeen,
+      progressMs,
+      signal,
+      ...kinds,
+    });
     this.#atEnd(() => void changes.return());
     try {
       const first = await changes.next();

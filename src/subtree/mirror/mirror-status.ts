@@ -44,7 +44,7 @@ export class MirrorStatus {
   readonly process: string;
   readonly counts: Counts = { created: 0, changed: 0, deleted: 0 };
   readonly unlocked = new UnlockedCopies();
-  readonly #clock: Clock;
+  readonly clock: Clock;
   readonly #onEvent: (event: MirrorEvent) => void;
   readonly #problems = new Map<string, Problem>();
   #phase: Phase = "waiting";
@@ -57,7 +57,7 @@ export class MirrorStatus {
 
   constructor(process: string, clock: Clock, onEvent: (event: MirrorEvent) => void) {
     this.process = process;
-    this.#clock = clock;
+    this.clock = clock;
     this.#onEvent = onEvent;
   }
 
@@ -71,7 +71,7 @@ export class MirrorStatus {
     const failures = (this.#failures = extendStreak(
       this.#failures,
       reason,
-      this.#clock.monotonicMs(),
+      this.clock.monotonicMs(),
     ));
     this.enter("waiting", reason);
     if (isWorthLogging(failures))
@@ -102,7 +102,7 @@ export class MirrorStatus {
 
   /** @param catchUp resolves when all changes before its call are dealt with. */
   async measure(catchUp: () => Promise<void>): Promise<void> {
-    const startMs = this.#clock.wallMs();
+    const startMs = this.clock.wallMs();
     await catchUp();
     this.#caughtUpMs = startMs;
   }
@@ -110,7 +110,7 @@ export class MirrorStatus {
   wrote(type: Step["type"], path: string, conflict: string | undefined): void {
     if (type === "create") this.counts.created += 1;
     if (type === "setData" || type === "setAcl") this.counts.changed += 1;
-    if (type === "delete") this.counts.deleted += 1;
+    if (type === "delete" || type === "purge") this.counts.deleted += 1;
     if (conflict !== undefined) this.#onEvent({ event: "overwritten", path, reason: conflict });
   }
 
@@ -152,7 +152,7 @@ export class MirrorStatus {
   }
 
   report(): Summary {
-    const lagSeconds = secondsSince(this.#caughtUpMs, this.#clock);
+    const lagSeconds = secondsSince(this.#caughtUpMs, this.clock);
     return { phase: this.#phase, lagSeconds, problemCount: this.#problems.size, ...this.counts };
   }
 
@@ -162,7 +162,7 @@ export class MirrorStatus {
     if (this.#phase !== "waiting") return [];
     return [
       this.#failures
-        ? describeStreak(this.#failures, this.#clock.monotonicMs())
+        ? describeStreak(this.#failures, this.clock.monotonicMs())
         : "The mirror is starting",
     ];
   }

@@ -5,6 +5,7 @@ import { openAcl, parentPath, type Acl } from "../../wire/index.ts";
 import { isHidden } from "../read-subtree.ts";
 import { lastingAcl, type AclChange, type AclsByPath, type Target } from "../rules/index.ts";
 import { pathAt } from "../subtree-format.ts";
+import { kindOptions, leastVersion } from "./kinds.ts";
 import type { MirrorOptions, Side, Sides } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
 import type { Pair, SeenNode } from "./plan-step.ts";
@@ -80,7 +81,7 @@ export class PairReader {
     const { source } = this.#sides;
     const readBoth = (bytesMax: number) =>
       Promise.all([
-        readNode(source, subpath, this.#options.acl, bytesMax),
+        readNode(source, subpath, this.#options, bytesMax),
         parent ? { copy: null, receipt: null } : this.readCopy(subpath, { bytesMax }),
       ]);
     let [node, found] = await readBoth(SMALL_BYTES);
@@ -98,7 +99,7 @@ export class PairReader {
     const get = (at: string) => (at === parentPath(path) ? parent?.acl : undefined);
     const kept = await this.storedAcls(changes, parent && { get, set: () => undefined });
     const acl = kept.get(path);
-    const version = this.#options.isExclusive ? node.stat.version : undefined;
+    const version = this.#options.isExclusive ? leastVersion(node.stat, found.copy) : undefined;
     const original = { ...node, acl: acl ?? node.acl, version };
     return { original, ...found, inherits: acl === openAcl };
   }
@@ -120,8 +121,9 @@ export class PairReader {
     { bytesMax = Infinity, withData = true } = {},
   ): Promise<Omit<Pair, "original"> | ReadFailure> {
     const { target } = this.#sides;
+    const options = { ...this.#options, acl: null };
     const [copy, receipt] = await Promise.all([
-      withData ? readNode(target, subpath, null, bytesMax) : readStat(target, subpath),
+      withData ? readNode(target, subpath, options, bytesMax) : readStat(target, subpath),
       this.#state?.readReceipt(subpath) ?? null,
     ]);
     return typeof copy === "string" ? copy : { copy, receipt };
@@ -163,13 +165,13 @@ export class PairReader {
   }
 }
 
-/** Leaves out the value. */
+/** Leaves out the value and the kind. */
 async function readStat(
   { client, root }: Side,
   subpath: string,
 ): Promise<SeenNode | ReadFailure | null> {
   try {
-    return { ...(await client.getAcl(pathAt(root, subpath))), data: null };
+    return { ...(await client.getAcl(pathAt(root, subpath))), data: null, storedOwner: 0n };
   } catch (error) {
     return explainRead(error);
   }
@@ -185,21 +187,27 @@ function explainRead(error: unknown): ReadFailure | null {
 async function readNode(
   { client, root }: Side,
   subpath: string,
-  fixedAcl: readonly Acl[] | null,
+  { acl: fixedAcl, isExclusive }: Pick<MirrorOptions, "acl" | "isExclusive">,
   bytesMax: number,
 ): Promise<SeenNode | ReadFailure | null> {
   const path = pathAt(root, subpath);
   const limit = (node: SeenNode) => (node.stat.dataLength > bytesMax ? TOO_LARGE : node);
   try {
-    if (fixedAcl !== null) return limit({ ...(await client.getData(path)), acl: fixedAcl });
+    if (fixedAcl !== null) {
+      return limit({ ...(await client.getData(path)), acl: fixedAcl, storedOwner: 0n });
+    }
+    const options = isExclusive === true ? kindOptions(subpath) : {};
     for (;;) {
-      const [node, { acl, stat }] = await Promise.all([client.getData(path), client.getAcl(path)]);
-      if (acl.some(isHidden) && stat.ephemeralOwner === 0n) {
+      const [node, { acl, stat }] = await Promise.all([
+        client.getData(path),
+        client.getAcl(path, options),
+      ]);
+      if (acl.some(isHidden) && node.stat.ephemeralOwner === 0n) {
         return "the mirror needs the ADMIN permission to read its full ACL";
       }
       // The ACL must be the one that protected this data.
       if (stat.czxid === node.stat.czxid && stat.aversion === node.stat.aversion) {
-        return limit({ ...node, acl });
+        return limit({ ...node, acl, storedOwner: stat.ephemeralOwner });
       }
     }
   } catch (error) {

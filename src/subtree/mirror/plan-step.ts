@@ -1,14 +1,14 @@
 /** Compares a node with its copy and decides on the next step. It does no I/O. */
 import { Perms, type Acl, type Stat } from "../../wire/index.ts";
 import { FILL_PERMS, interimAcl, lastingAcl, type Identity } from "../rules/index.ts";
+import type { KindAndStat } from "./kinds.ts";
 import type { ConflictPolicy } from "./mirror-options.ts";
 import type { Receipt } from "./state-format.ts";
 import type { Found } from "./stored-state.ts";
 
-export interface SeenNode {
+export interface SeenNode extends KindAndStat {
   readonly data: Buffer | null;
   readonly acl: readonly Acl[];
-  readonly stat: Stat;
 }
 
 interface Original extends Omit<SeenNode, "stat"> {
@@ -27,9 +27,11 @@ export interface Pair {
 /** A change at the target. `stat` is that of the copy. */
 export type Step =
   | { readonly type: "create"; readonly original: Original }
-  | ({ readonly type: "setData"; readonly stat: Stat } & Omit<Original, "acl">)
+  | ({ readonly type: "setData"; readonly stat: Stat } & Pick<Original, "data" | "version">)
   | { readonly type: "setAcl"; readonly stat: Stat; readonly acl: readonly Acl[] }
   | { readonly type: "delete"; readonly stat: Stat }
+  /** Deletes a copy of the wrong kind with all below it, in several transactions. */
+  | { readonly type: "purge" }
   /** Writes a receipt for a node that equals its original. */
   | { readonly type: "adopt"; readonly stat: Stat }
   /** Deletes a receipt whose node is gone. */
@@ -56,8 +58,8 @@ export function planStep({ original, copy, receipt }: Pair, conditions: Conditio
     if (original === null) return receipt === null ? {} : { step: { type: "forget" } };
     const transition = { before: undefined, after: original.acl, needs: fills ? FILL_PERMS : 0 };
     const acl = interimAcl(transition, writer) ?? original.acl;
-    const { data, version } = original;
-    return { step: { type: "create", original: { data, acl, version } } };
+    const { data, version, storedOwner } = original;
+    return { step: { type: "create", original: { data, acl, version, storedOwner } } };
   }
   const { stat } = copy;
   if (stat.ephemeralOwner !== 0n) return { conflict: "it is an ephemeral znode at the target" };

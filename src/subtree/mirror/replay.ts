@@ -11,6 +11,7 @@ import { FILL_PERMS } from "../rules/index.ts";
 import { pathAt, subpathIn } from "../subtree-format.ts";
 import { parentSubpath } from "../subtree-table.ts";
 import type { Copier, CopierParts } from "./copier.ts";
+import { leastVersion } from "./kinds.ts";
 import type { Pair } from "./plan-step.ts";
 import { Scan } from "./scan.ts";
 import type { PathStep } from "./target-writer.ts";
@@ -271,8 +272,12 @@ export class Replay {
       return null;
     }
     if (copy === null ? last.type !== "create" : !isSameAcl(acl, copy.acl)) return null;
-    const version = options.isExclusive ? last.version : undefined;
-    const original = { data: last.data, acl, version };
+    // The copy may be of another kind.
+    if (options.isExclusive && copy !== null && last.type === "create") return null;
+    const written = { version: last.version, mtimeMs: Infinity };
+    const version = options.isExclusive ? leastVersion(written, copy) : undefined;
+    const storedOwner = (last.type === "create" ? last : copy)?.storedOwner ?? 0n;
+    const original = { data: last.data, acl, version, storedOwner };
     const { step, conflict } = this.#copier.planStep(subpath, { original, copy, receipt });
     if (step === undefined) return conflict === undefined ? steps : null;
     if (step.type === "setAcl") return null;

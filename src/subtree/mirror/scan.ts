@@ -106,10 +106,10 @@ export class Scan {
       if (this.#mayInherit && isSameAcl(acl, openAcl)) copier.add(subpath);
       return { pair, isNew: { acl: pair.inherits === true ? undefined : acl } };
     }
-    if (original === null && copy !== null) copier.markRecursive(subpath);
-    const differs = step !== undefined || conflict !== undefined;
-    if (differs || (original === null && copy !== null)) copier.visit(subpath);
-    return original === null || copy === null ? null : { pair };
+    const needsCopier = (original === null) !== (copy === null) || step?.type === "purge";
+    if (needsCopier) copier.markRecursive(subpath);
+    if (needsCopier || step !== undefined || conflict !== undefined) copier.visit(subpath);
+    return needsCopier || original === null ? null : { pair };
   }
 
   async #checkCopy(subpath: string): Promise<{ pair: SeenPair; isNew?: undefined } | null> {

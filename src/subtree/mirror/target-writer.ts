@@ -4,8 +4,10 @@
  * has no state, and so none of these.
  */
 import { MultiError, hasCode, type TransactionOp, type ZkError } from "../../client/index.ts";
+import { createOp } from "../plan-batches.ts";
 import type { Target } from "../rules/index.ts";
-import { pathAt } from "../subtree-format.ts";
+import { pathAt, subpathIn } from "../subtree-format.ts";
+import { lifetimeOf } from "../subtree-table.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { Step } from "./plan-step.ts";
 import { encodeStored, isReserved } from "./state-format.ts";
@@ -36,6 +38,7 @@ export class TargetWriter {
   readonly #checks: readonly TransactionOp[];
   /** Paths with a write in flight whose event has not arrived. */
   readonly #echoes = new Set<string>();
+  readonly #purging = new Set<string>();
 
   /** @param signal aborts at the end of the run. */
   constructor(target: Target, fence: Fence | null, signal: AbortSignal) {
@@ -55,6 +58,11 @@ export class TargetWriter {
     return this.#echoes.delete(subpath);
   }
 
+  /** Whether a relative path is in a subtree that is being deleted, which a write would delay. */
+  isPurging(subpath: string): boolean {
+    return this.#purging.values().some((top) => subpathIn(top, subpath) !== null);
+  }
+
   /** @throws Interruption when the fence refuses; MirrorError when the state cannot be written. */
   async commit(...ops: readonly TransactionOp[]): Promise<void> {
     this.#signal.throwIfAborted();
@@ -72,6 +80,7 @@ export class TargetWriter {
 
   /** @throws ZkError when the target rejects the step, or the copy has changed; AclReplaced. */
   async execute(subpath: string, step: Step, hasReceipt: boolean): Promise<void> {
+    if (step.type === "purge") return this.#purge(subpath);
     await this.executeAll([{ subpath, step, hasReceipt }]);
     if (step.type !== "setAcl") return;
     // A transaction cannot set an ACL. This request is bound to the session that has the lock.
@@ -79,7 +88,7 @@ export class TargetWriter {
     await this.#target.setAcl(pathAt(this.#target.root, subpath), step.acl, step.stat.aversion);
   }
 
-  /** Executes steps in one transaction, which sets no ACL. @throws as `execute` does. */
+  /** One transaction, which neither sets an ACL nor purges. @throws as `execute` does. */
   async executeAll(steps: readonly PathStep[]): Promise<void> {
     const raises = new VersionRaises();
     const ops = steps.flatMap((one) => {
@@ -96,6 +105,18 @@ export class TargetWriter {
       if (steps.some(({ step }) => shrinks(step))) this.freedCount += 1;
     } finally {
       for (const { subpath } of steps) this.#echoes.delete(subpath);
+    }
+  }
+
+  /** Only an exclusive mirror purges, so this needs no fence and leaves no receipts. */
+  async #purge(subpath: string): Promise<void> {
+    const { client, root } = this.#target;
+    this.#purging.add(subpath);
+    try {
+      await client.deleteSubtree(pathAt(root, subpath), { signal: this.#signal });
+      this.freedCount += 1;
+    } finally {
+      this.#purging.delete(subpath);
     }
   }
 
@@ -117,6 +138,7 @@ export class TargetWriter {
       case "adopt":
         return receipt(String(step.stat.mzxid), step.stat.aversion);
       case "delete":
+      case "purge":
       case "forget":
         return hasReceipt ? [{ type: "delete", path }] : [];
     }
@@ -127,7 +149,7 @@ export class TargetWriter {
 function opOf(path: string, step: Step): TransactionOp | null {
   switch (step.type) {
     case "create":
-      return { type: "create", path, data: step.original.data, acl: step.original.acl };
+      return createOp(path, { ...step.original, ...lifetimeOf(step.original.storedOwner) });
     case "setData":
       return { type: "setData", path, data: step.data, version: step.stat.version };
     case "setAcl":
@@ -135,6 +157,7 @@ function opOf(path: string, step: Step): TransactionOp | null {
       return { type: "check", path, version: step.stat.version };
     case "delete":
       return { type: "delete", path, version: step.stat.version };
+    case "purge":
     case "forget":
       return null;
   }

@@ -7,9 +7,10 @@ import { createHash } from "node:crypto";
 import type { Clock } from "../../base/index.ts";
 import type { Watcher } from "../../client/index.ts";
 import { ReadBacklog, childrenOf, orNull, unlessAborted } from "../../recipes/index.ts";
-import { CHILD_COUNTER_MAX, counterOf, type Stat } from "../../wire/index.ts";
+import { CHILD_COUNTER_MAX, counterOf } from "../../wire/index.ts";
 import { pathAt, subpathIn } from "../subtree-format.ts";
 import { parentSubpath } from "../subtree-table.ts";
+import { hasSameKind, isSpent, kindOptions, requireKinds, type KindAndStat } from "./kinds.ts";
 import { Interruption } from "./mirror-error.ts";
 import type { Side, Sides } from "./mirror-options.ts";
 
@@ -20,10 +21,11 @@ export interface Difference {
   readonly writes: number;
   /** When it was read. */
   readonly seenMs: number;
+  readonly original: KindAndStat | null;
+  readonly copy: KindAndStat | null;
 }
 
-interface Seen {
-  readonly stat: Stat;
+interface Seen extends KindAndStat {
   readonly hash: string;
 }
 
@@ -48,6 +50,7 @@ export class Verifier {
   static async open(sides: Sides, clock: Clock): Promise<Verifier> {
     const verifier = new Verifier(sides, clock);
     await Promise.all([verifier.#watch("source"), verifier.#watch("target")]);
+    await requireKinds(sides);
     verifier.#backlog.add("", true);
     await verifier.check();
     return verifier;
@@ -58,6 +61,11 @@ export class Verifier {
     return this.#ending.signal;
   }
 
+  /** A position of the target that the next check covers. */
+  get targetZxid(): bigint {
+    return this.#sides.target.client.lastZxidSeen;
+  }
+
   /** Returns the differences, after all that either side has committed before the call. */
   async check(): Promise<Difference[]> {
     const { source, target } = this.#sides;
@@ -65,7 +73,11 @@ export class Verifier {
     await unlessAborted(this.ended, Promise.all([source.client.sync(), target.client.sync()]));
     await unlessAborted(this.ended, this.#backlog.settled());
     this.ended.throwIfAborted();
-    return [...this.#differences.values()];
+    // The source removes a spent znode too, unless it keeps a child, which is then a difference.
+    const nowMs = this.#clock.wallMs();
+    return [...this.#differences.values()].filter(
+      ({ original, copy }) => original === null || copy !== null || !isSpent(original, nowMs),
+    );
   }
 
   async #watch(name: keyof Sides): Promise<void> {
@@ -88,8 +100,9 @@ export class Verifier {
       sides.map((side) => readNode(side, subpath)),
     );
     const found = compare(original, copy);
+    const seenMs = this.#clock.monotonicMs();
     if (found === null) this.#differences.delete(subpath);
-    else this.#differences.set(subpath, { ...found, subpath, seenMs: this.#clock.monotonicMs() });
+    else this.#differences.set(subpath, { ...found, subpath, seenMs, original, copy });
     if (!isDeep || !(original?.stat.numChildren || copy?.stat.numChildren)) return [];
     const lists = sides.map(({ client, root }) => childrenOf(client, pathAt(root, subpath), {}));
     return Array.from(new Set((await Promise.all(lists)).flat()), (name) => `${subpath}/${name}`);
@@ -98,10 +111,13 @@ export class Verifier {
 
 /** Keeps no value, because hundreds of reads wait for the other side. */
 async function readNode({ client, root }: Side, subpath: string): Promise<Seen | null> {
-  const node = await orNull(client.getData(pathAt(root, subpath)), "noNode");
-  if (node === null) return null;
+  const path = pathAt(root, subpath);
+  const reads = Promise.all([client.getData(path), client.getAcl(path, kindOptions(subpath))]);
+  const found = await orNull(reads, "noNode");
+  if (found === null) return null;
+  const [node, { stat: stored }] = found;
   const hash = createHash("sha256").update(node.data ?? "");
-  return { stat: node.stat, hash: hash.digest("base64") };
+  return { stat: node.stat, storedOwner: stored.ephemeralOwner, hash: hash.digest("base64") };
 }
 
 function compare(
@@ -117,6 +133,7 @@ function compare(
   const versions = original.stat.version - (copy?.stat.version ?? 0);
   const writes = Math.max(1, Math.max(0, counters) + Math.max(0, versions));
   if (copy?.stat.ephemeralOwner !== 0n) return { reason: "the target lacks it", writes };
+  if (!hasSameKind(original, copy)) return { reason: "its type differs", writes };
   if (copy.hash !== original.hash) return { reason: "its data differs", writes };
   if (versions > 0) return { reason: "its version is behind", writes };
   return counters > 0 ? { reason: "its sequence counter is behind", writes } : null;

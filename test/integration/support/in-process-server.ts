@@ -15,7 +15,11 @@ export async function startLeader(settings: string, logger: Logger = nullLogger)
   return (await startInProcess(settings, logger)).server.clientPort;
 }
 
-/** Starts a server; returns it with its configuration file. It stops at the end of the test. */
+/**
+ * Starts a server; returns it with its configuration file. It stops at the end of the test.
+ *
+ * @param settings lines of that file, and system properties as `-Dkey=value`.
+ */
 export async function startInProcess(
   settings: string,
   logger: Logger = nullLogger,
@@ -26,6 +30,13 @@ export async function startInProcess(
   // It votes even if the settings name other voters, which a test only plays.
   if (!settings.includes("ensemble.bootstrap=explicit"))
     writeFileSync(join(folder, "data", "initialize"), "");
+  const flag = /^-D(.+?)=(.*)$/gmu;
+  const properties = Array.from(settings.matchAll(flag), ([, key = "", value = ""]) => ({
+    key,
+    value,
+    line: 0,
+    origin: "flags",
+  }));
   const file = join(folder, "zoo.cfg");
   writeFileSync(
     file,
@@ -37,11 +48,11 @@ standaloneEnabled=false
 server.1=127.0.0.1:0:0
 clientPort=0
 clientPortAddress=127.0.0.1
-${settings}
+${settings.replaceAll(flag, "")}
 `,
   );
   const server = await startServer({
-    config: loadServerConfig(file),
+    config: loadServerConfig(file, { properties }),
     logger: watched(logger),
     clock: systemTimers,
   });

@@ -254,6 +254,18 @@ describe("A copier that cannot start blocks it, while the source serves,", () =>
   });
 });
 
+test("A move is blocked while the target refuses a znode", async () => {
+  const world = await ModelWorld.open();
+  const { site } = world;
+  world.refusal = "TTL znodes are disabled at the target";
+  site.claim("west");
+  await world.until(() => site.phase === "MoveBlocked");
+  expect(site.message).toBe(`Move to west/west: ${world.refusal}`);
+  expect(world.ensembles.east.admits(site.secret()["password"]!)).toBe(true);
+  world.refusal = null;
+  await world.whenHome("west");
+});
+
 describe("A claim that is created again, without its status,", () => {
   async function recreate(world: ModelWorld, ensemble: string, spec = {}): Promise<void> {
     world.site.server.remove("ensembletenants", "app", "shop");

@@ -27,12 +27,12 @@ function readers(acl: readonly Acl[]): string[] {
 
 test("three steps suffice, and none empties the value or shows it to somebody who may not read it", () => {
   const property = fc.property(acls, acls, (before, after) => {
-    const original = { data: Buffer.from("new"), acl: after, stat };
+    const original = { data: Buffer.from("new"), acl: after, stat, storedOwner: 0n };
     const allowed = new Map([
       ["old", readers(before)],
       ["new", readers(after)],
     ]);
-    let copy: SeenNode = { data: Buffer.from("old"), acl: before, stat };
+    let copy: SeenNode = { data: Buffer.from("old"), acl: before, stat, storedOwner: 0n };
     for (let count = 0; count < 3; count++) {
       const { step } = planStep({ original, copy, receipt }, conditions);
       if (step?.type === "setData") copy = { ...copy, data: step.data };

@@ -42,6 +42,8 @@ export class ModelWorld {
   canVerify = true;
   /** Whether a client that is cut off still has its session at the source. */
   hasSilentHolder = false;
+  /** Why the target refuses a znode. */
+  refusal: string | null = null;
   /** Whether copiers answer at all. */
   copiersAnswer = true;
   /** Whether Kubernetes runs the pods of new Jobs. */
@@ -177,6 +179,7 @@ export class ModelWorld {
     expect(token).toBe(files["control-token-file"]);
     if (copier.isFinished) return { state: "verified" };
     if (!isCopying(copier)) return { state: "behind", detail: "A side is unreachable" };
+    if (this.refusal !== null) return { state: "behind", detail: this.refusal, isBlocked: true };
     if (request === "status") return { state: "caughtUp" };
     if (source.holder !== undefined || !this.canVerify)
       return { state: "behind", detail: "A znode differs" };
