@@ -155,7 +155,7 @@ export class RequestRouter {
   /** Submits a sync. It is answered after everything that was proposed before it. */
   sync(connection: SyncRequester, path: string): void {
     const { replica } = this.#options;
-    this.#reconfig.endFor(connection.sessionId);
+    this.#reconfig.endFor(connection.sessionId, HERE);
     const { leader } = replica.peer;
     const sync: PendingSync = { connection, path };
     if (leader !== undefined) {
