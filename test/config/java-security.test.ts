@@ -77,6 +77,12 @@ test.each([
   expect(told).toContainEqual(expect.stringContaining(flags.split("=")[0]!));
 });
 
+test("the service's own flag overrides a script's computed one", () => {
+  const script = "JVMFLAGS=-Djava.security.properties=$ZOOBINDIR/security";
+  expect(load("plain", SECURITY, "", script).clientPort).toBe(2181);
+  expect(() => load("plain", SECURITY, "include=/more", script)).toThrow("/security:1");
+});
+
 test("such a flag stops a server also under a condition or in quotes", () => {
   const inScript = (flag: string) => load("plain", "", "", `[ -f /a ] && JVMFLAGS=${flag}`);
   expect(() => inScript(SECURITY)).toThrow("java.security.properties: expected a plain assignment");

@@ -253,13 +253,14 @@ describe("Flags that may hide a security setting", () => {
     expect(start).toThrow(new RegExp(`^JVMFLAGS: expected (?!.*sesame).*${text}$`, "u"));
   });
 
-  test.each([`"-Xmx1g"`, "-d64 --add-opens a/b=c -cp /a -Dzookeeper.superUser=me"])(
-    "are not in the variable %j",
-    (JVMFLAGS) => {
-      const { told } = load({ JVMFLAGS }, {}, "", true);
-      expect(told).toEqual([expect.stringContaining("not a Java program")]);
-    },
-  );
+  test.each([
+    `"-Xmx1g"`,
+    "-d64 --add-opens a/b=c -cp /a -Dzookeeper.superUser=me",
+    "-name zookeeper -loggc -Dzookeeper.superUser=me",
+  ])("are not in the variable %j", (JVMFLAGS) => {
+    const { told } = load({ JVMFLAGS }, {}, "", true);
+    expect(told).toEqual([expect.stringContaining("not a Java program")]);
+  });
 });
 
 test("a home directory that is closed since the server dropped root causes no warning", () => {

@@ -20,8 +20,8 @@ const ANY_FLAGS = new RegExp(
   "u",
 );
 
-/** The options of Java whose value is the next word. */
-const TAKES_VALUE = /^(?:-cp|-classpath|-p|--[\w-]+)$/u;
+/** The options whose value is the next word: Java's, and `-name` of `kafka-run-class.sh`. */
+const TAKES_VALUE = /^(?:-cp|-classpath|-p|-name|--[\w-]+)$/u;
 
 const PROPERTY_NAME = /(?:zookeeper|ensemble|javax?|jdk|com)\.[\w.-]{1,200}(?==)/gu;
 

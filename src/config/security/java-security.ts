@@ -33,7 +33,9 @@ export function refuseJavaSecurity(
     // A computed value is empty here.
     const isHarmless = value !== "" && restriction?.harmless?.test(value) === true;
     const matters = key === SECURITY_FILE_KEY || (restriction !== undefined && !isHarmless);
-    if (isMeant && matters) throw errorAt(entry, `a plain assignment, because ${why}`);
+    const isOverridden = properties.some((one) => one.key === key);
+    if (isMeant && matters && !isOverridden)
+      throw errorAt(entry, `a plain assignment, because ${why}`);
   }
   refuse(SYSTEM_PROPERTIES, properties);
   const flag = properties.findLast(({ key }) => key === SECURITY_FILE_KEY);
