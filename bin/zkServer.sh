@@ -22,9 +22,11 @@ if [[ -z ${ZOOCFGDIR-} ]]; then
 fi
 
 # The server runs the scripts again at its start and at each reload, so that both find the same
-# flags. It gets shell code that restores the state from before the scripts.
+# flags, and the shell does so to find their errors. Each gets shell code that restores the state
+# from before the scripts.
+case ${1-} in restart | check) ensemble_action=start ;; *) ensemble_action=${1-} ;; esac
 printf -v setup 'cd %q; ZOOBINDIR=%q; ZOOCFGDIR=%q; set -- %q %q' \
-  "$PWD" "$ZOOBINDIR" "$ZOOCFGDIR" "${1/#restart/start}" "${2-}"
+  "$PWD" "$ZOOBINDIR" "$ZOOCFGDIR" "$ensemble_action" "${2-}"
 given_names=$(compgen -e)
 for name in $given_names; do printf -v "given_value_$name" %s "${!name}"; done
 
@@ -34,10 +36,7 @@ done
 set +aeu
 unset IFS
 
-if [[ ${0##*/} == zkCli.sh ]]; then
-  export CLIENT_JVMFLAGS JVMFLAGS
-  exec "${ensemble[@]}" shell --zkcli "$@"
-fi
+[[ ${0##*/} != zkCli.sh ]] || export CLIENT_JVMFLAGS JVMFLAGS
 
 undo=
 for name in $(compgen -e) $given_names; do
@@ -49,6 +48,10 @@ for name in $(compgen -e) $given_names; do
     printf -v undo '%sexport %s=%q; ' "$undo" "$name" "${!given}"
   fi
 done
+export ENSEMBLE_LAUNCHER=$ZOOBINDIR/${0##*/} ENSEMBLE_LAUNCHER_SHELL=$BASH
+export ENSEMBLE_LAUNCHER_SETUP=$undo$setup
+
+[[ ${0##*/} != zkCli.sh ]] || exec "${ensemble[@]}" shell --zkcli "$@"
 
 file=${2:-${ZOOCFG:-zoo.cfg}}
 [[ $file == */* ]] || file=$ZOOCFGDIR/$file
@@ -57,14 +60,13 @@ case ${1-} in
   start | start-foreground | stop | restart | status)
     # ZooKeeper's default, if this script lies in its directory.
     [[ ! -w $ZOOBINDIR/../logs ]] || ZOO_LOG_DIR=${ZOO_LOG_DIR:-$ZOOBINDIR/../logs}
-    export ENSEMBLE_LAUNCHER=$ZOOBINDIR/${0##*/} ENSEMBLE_LAUNCHER_SHELL=$BASH
-    export ENSEMBLE_LAUNCHER_SETUP=$undo$setup
     exec "${ensemble[@]}" zk-server ${ZOOPIDFILE:+--pid-file "$ZOOPIDFILE"} \
       ${ZOO_LOG_DIR:+--log-dir "$ZOO_LOG_DIR"} -- "$1" "$file"
     ;;
+  check) exec "${ensemble[@]}" server --check -- "$file" ;;
   version) exec "${ensemble[@]}" version ;;
   *)
-    echo "Usage: $0 [--config <conf-dir>] {start|start-foreground|stop|version|restart|status}" >&2
+    echo "Usage: $0 [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|check}" >&2
     exit 2
     ;;
 esac

@@ -1,7 +1,7 @@
 /** What a server finds at its start and at a reload, when `zkServer.sh` has started it. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { launchedLoader } from "../../src/cli/server/load-launched.ts";
 import { runLauncherScripts } from "../../src/cli/server/run-launcher-scripts.ts";
 import { ConfigError, readLaunch } from "../../src/config/index.ts";
@@ -132,6 +132,7 @@ test.each([
   ["java.env", `SERVER_JVMFLAGS = "${SECRET} ${LOGIN}"`],
   ["java.env", `SERVER_JVMFLAGS= "${SECRET} ${LOGIN}"`],
   ["java.env", `SERVER_JVMFLAGS=-Da=b ${SECRET} ${LOGIN}`],
+  ["java.env", `EXTRA_ARGS=-name zookeeper ${SECRET}`],
   ["java.env", `export SERVER_JVMFLAGS=-Da=b ${SECRET}`],
   ["java.env", ". /missing/sesame\nA=1"],
   ["zookeeper-env.sh", "A='sesame"],
@@ -162,6 +163,22 @@ test.each([
   const { home, reload } = await launch({ "crlf.sh": `JVMFLAGS=${LOGIN}\r`, "wrong.sh": "A = b" });
   writeFiles(home, { "conf/java.env": script });
   await expect(reload).rejects.toThrow(error);
+});
+
+test("the action 'check' runs the scripts as 'start' does", async () => {
+  const { home } = await launch({ "conf/java.env": 'A=1\n[ "$1" != start ] || no-such-command' });
+  const file = join(home, "etc/zoo.cfg");
+  const { args, env } = await recordLaunch(home, ["check", file]);
+  expect(args).toEqual(["server", "--check", "--", file]);
+  const { readConfig } = await launchedLoader(file, { env, isCheck: true });
+  expect(readConfig).toThrow("java.env:2: expected a command or file");
+});
+
+test("a descriptor that a script has included is not opened in the server", async () => {
+  const { env } = await launch({ "conf/java.env": ". <(echo 'A=$(cat /missing)')" });
+  const readFile = vi.fn((_file: string) => null);
+  readLaunch("/zoo.cfg", env, [], { readFile, launcher: await runLauncherScripts(env, 60_000) });
+  expect(readFile).not.toHaveBeenCalledWith(expect.stringMatching(/^\/dev\//u));
 });
 
 const HELPERS = {
@@ -208,6 +225,7 @@ test.each([
   'JVMFLAGS="$(grep -v "^#" flags) -Dhost=$(./fails.sh)"',
   "F=flags; A=$(cat $F.a); JVMFLAGS=$(cat $F | tail -n 1); B=$(cat $F.b)",
   "CLIENT_JVMFLAGS=$(cat /missing)",
+  "A=$(cat /missing); [ -f @HOME/conf ] && . @HOME/conf",
   'MORE=$(cat /missing); MORE=-Xmx1g; JVMFLAGS+=" $MORE"',
   'JVMFLAGS+=" $(cat /missing || true)"',
   'JVMFLAGS+=" $(cat /missing 2>/dev/null | xargs)"',

@@ -12,6 +12,7 @@ import { findFreePorts } from "../support/processes/ports.ts";
 import { waitUntilServing } from "../support/processes/server-process.ts";
 import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { writeFiles } from "../support/zk-server-script.ts";
 
 const HEALTHCHECK = "/usr/local/bin/ensemble-healthcheck";
 
@@ -180,6 +181,63 @@ test.runIf(process.getuid?.() === 0)(
     expect(await reload()).toMatchObject({ exitCode: 1 });
   },
 );
+
+test.runIf(process.getuid?.() === 0).each(["zoo.cfg", "jaas.conf", "java.security"])(
+  "a server that has dropped root refuses a reload if only root can read %s",
+  async (name) => {
+    const [port = 0] = await findFreePorts(1);
+    const folder = temporaryFolder();
+    chmodSync(folder, 0o755);
+    const root = await ImageRoot.layOut(folder, { ENSEMBLE_DROP_ROOT: "true" });
+    writeFiles(folder, {
+      "conf/zoo.cfg": `dataDir=@HOME/data\nclientPort=${port}\nclientPortAddress=127.0.0.1
+admin.enableServer=false\nauthProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider`,
+      "conf/java.env": `SERVER_JVMFLAGS="-Djava.security.auth.login.config=@HOME/conf/jaas.conf
+        -Djava.security.properties=@HOME/conf/java.security"`,
+      "conf/jaas.conf": `Server {
+        org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="green"; };`,
+      "conf/java.security": "networkaddress.cache.ttl=5",
+    });
+    const file = root.pathOf(`/conf/${name}`);
+    chmodSync(file, 0o600);
+    const server = await root.start(port);
+    onTestFinished(() => server.kill());
+    await waitUntilServing([server]);
+    const reload = () => root.exec("/usr/local/bin/ensemble", "reload");
+    expect((await reload()).stderr).toContain("The server rejected the reload");
+    const log = () => readFileSync(server.logPath, "utf8");
+    await expect.poll(log).toContain(`${file}: expected a file that can be read (EACCES)`);
+    chmodSync(file, 0o644);
+    expect(await reload()).toMatchObject({ exitCode: 0, stdout: "Reloaded\n" });
+  },
+);
+
+test("zkCli.sh stops if its scripts may have lost a flag of the client", async () => {
+  const [port = 0] = await findFreePorts(1);
+  const variables = {
+    ZOO_ADMINSERVER_ENABLED: "false",
+    ZOO_SERVERS: "",
+    ZOO_CFG_EXTRA: `clientPort=${port} clientPortAddress=127.0.0.1`,
+  };
+  const root = await ImageRoot.layOut(temporaryFolder(), variables);
+  const server = await root.start(port);
+  onTestFinished(() => server.kill());
+  await waitUntilServing([server]);
+  const listWith = (script: string) => {
+    writeFileSync(root.pathOf("/conf/java.env"), script);
+    return root.exec("/usr/local/bin/zkCli.sh", "-server", `127.0.0.1:${port}`, "ls", "/");
+  };
+  for (const script of [
+    "CLIENT_JVMFLAGS=$(cat /missing)",
+    "export JVMFLAGS=-Dzookeeper.client.secure=$(cat /missing)",
+    "CLIENT_JVMFLAGS=-Xmx1g -Dzookeeper.client.secure=true",
+  ]) {
+    const stderr: unknown = expect.stringContaining("java.env:1: expected");
+    expect(await listWith(script)).toMatchObject({ exitCode: 1, stdout: "", stderr });
+  }
+  const harmless = "SERVER_JVMFLAGS=$(cat /missing); CLIENT_JVMFLAGS=-Xmx$(cat /missing)m";
+  expect(await listWith(harmless)).toMatchObject({ exitCode: 0, stdout: "[zookeeper]\n" });
+});
 
 test("the health check reaches a server that has only a port for TLS", async () => {
   const [port = 0] = await findFreePorts(1);

@@ -57,9 +57,10 @@ export function registerServer(program: Command, deps: ServerDeps): void {
 }
 
 async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Promise<void> {
-  const loader = await launchedLoader(file, { env: deps.env, D: flags.D });
+  const isCheck = flags.check === true;
+  const loader = await launchedLoader(file, { env: deps.env, D: flags.D, isCheck });
   const config = loader.readConfig();
-  if (flags.check === true) {
+  if (isCheck) {
     for (const { message } of config.warnings) deps.print(`warning: ${message}`);
     for (const warning of await deps.checkEnvironment(config)) deps.print(`warning: ${warning}`);
     for (const warning of await findUnknownHosts(config)) deps.print(`warning: ${warning}`);

@@ -3,10 +3,9 @@ import { generalWarning, loadAsItsServer } from "../../config/index.ts";
 import type { Launch, LauncherResult, ServerConfig } from "../../config/index.ts";
 import { imageVariables } from "../../container/image-variables.ts";
 import { mergeRuns } from "../../system/index.ts";
-import { runLauncherScripts } from "./run-launcher-scripts.ts";
+import { SCRIPTS_AT_START_MS, runLauncherScripts } from "./run-launcher-scripts.ts";
 
-/** How long the scripts of `zkServer.sh` may take. */
-const SCRIPTS_AT_START_MS = 60_000;
+/** How long the scripts of `zkServer.sh` may take at a reload. */
 const SCRIPTS_AT_RELOAD_MS = 4000;
 
 export interface LaunchedLoader {
@@ -19,9 +18,9 @@ export interface LaunchedLoader {
 /** Returns the loader for the start and for each reload. */
 export async function launchedLoader(
   file: string,
-  { env, D, isServer = true }: Launch,
+  { env, D, isServer = true, isCheck = false }: Launch,
 ): Promise<LaunchedLoader> {
-  const launch = { env, D, isServer, isManaged: false, filesRead: new Set<string>() };
+  const launch = { env, D, isServer, isCheck, isManaged: false, filesRead: new Set<string>() };
   const names = [...imageVariables(env).keys()].join(", ");
   const why = "this server reads its file; only 'ensemble container' reads image variables";
   const unread = names === "" ? [] : [generalWarning("launcher", `${names}: no effect: ${why}`)];

@@ -11,6 +11,9 @@ import { readProgramOutput } from "../shell/run-program.ts";
 import { UNWATCH, takeFailedSubstitutions } from "./failed-substitutions.ts";
 import { REPORT_FAILURES, UNTRANSLATED, findShellErrors } from "./shell-errors.ts";
 
+/** How long the scripts may take when a program starts. */
+export const SCRIPTS_AT_START_MS = 60_000;
+
 /** Prints each variable with a NUL after it, and then one more NUL. */
 const PRINT_VARIABLES = `(
   ${UNWATCH}; set +eu; unset IFS
@@ -33,7 +36,7 @@ const STEPS = [
 const BASH_VARIABLE = /^(?:BASH|_$)/u;
 
 /**
- * Returns undefined if `zkServer.sh` has not started this process.
+ * Returns undefined if neither `zkServer.sh` nor `zkCli.sh` has started this process.
  *
  * @throws ConfigError if the scripts do not run to their end in time.
  */

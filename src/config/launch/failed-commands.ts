@@ -4,8 +4,7 @@
  */
 import { ConfigError } from "../config-error.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
-import { mayProtect } from "../syntax/find-setting.ts";
-import { SERVER_VARIABLES, wordsOfVariable, type Variables } from "./launch-variables.ts";
+import { wordsOfVariable, type Variables } from "./launch-variables.ts";
 import { COMPUTED_PART, PARENTHESES, ShellVariables } from "./shell-variables.ts";
 import { isComputedFlag } from "./unclear-flags.ts";
 
@@ -15,6 +14,13 @@ export interface FailedSubstitution {
   readonly file: string;
   /** The substitution's first command, as bash prints it. Its line numbers are not exact. */
   readonly opening: string;
+}
+
+/** The flags that a server or a client depends on. */
+export interface FlagUse {
+  readonly variables: readonly string[];
+  /** Whether the property of this name is a security setting. */
+  readonly isSecurity: (key: string) => boolean;
 }
 
 const SUBSTITUTION = new RegExp(String.raw`\x60[^\x60]*\x60|[$<]${PARENTHESES}`, "gu");
@@ -32,6 +38,7 @@ const EVALUATED = new RegExp(
 export function findLostFlags(
   failures: readonly FailedSubstitution[],
   { scripts, given }: { readonly scripts: readonly string[]; readonly given: Variables },
+  { variables, isSecurity }: FlagUse,
   readFile: ReadTextFile,
 ): ConfigError[] {
   if (failures.length === 0) return [];
@@ -39,7 +46,7 @@ export function findLostFlags(
   const places: { readonly file: string; readonly line: number }[] = [];
   const lost: string[] = [];
   const readWithHoles: ReadTextFile = (file) => {
-    const text = readFile(file);
+    const text = readScript(file, readFile);
     const marked = text?.replaceAll(SUBSTITUTION, (part, at: number) => {
       if (!openings.some((opening) => hasCommand(part, opening))) return part;
       const line = text.slice(0, at).split("\n").length;
@@ -55,9 +62,9 @@ export function findLostFlags(
     failures.map(({ file }) => file).filter((file) => !scripts.includes(file)),
   );
   for (const script of [...included, ...scripts, ...included]) shell.follow(script);
-  for (const name of SERVER_VARIABLES) {
+  for (const name of variables) {
     const words = wordsOfVariable(name, shell.assigned.get(name)?.value);
-    lost.push(...words.map(({ word }) => word).filter(mayLoseSecurity));
+    lost.push(...words.map(({ word }) => word).filter((one) => mayLoseSecurity(one, isSecurity)));
   }
   const indexes = new Set(lost.map((text) => Number(HOLE.exec(text)?.[1])));
   const expected =
@@ -65,6 +72,17 @@ export function findLostFlags(
   return places
     .filter((_, index) => indexes.has(index))
     .map((place) => new ConfigError({ ...place, expected }));
+}
+
+/** Returns null for a file that the shell cannot have run, and for one of its descriptors. */
+function readScript(file: string, readFile: ReadTextFile): string | null {
+  if (/^\/(?:dev\/(?:fd\/|stdin)|proc\/)/u.test(file)) return null;
+  try {
+    return readFile(file);
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return null;
+  }
 }
 
 /** Bash prints a command with its own spacing, and spells out the descriptor of `>&2`. */
@@ -77,8 +95,8 @@ function hasCommand(substitution: string, command: string): boolean {
   return rests.some((rest) => /^[|;&)`#\n]/u.test(rest));
 }
 
-function mayLoseSecurity(word: string): boolean {
+function mayLoseSecurity(word: string, isSecurity: FlagUse["isSecurity"]): boolean {
   const onlyHoles = word.replaceAll(COMPUTED_PART, "").replace(HOLE, COMPUTED_PART);
   const keys = Array.from(word.matchAll(/-D([\w.-]+)=/gu), ([, key = ""]) => key);
-  return HOLE.test(word) && (isComputedFlag(onlyHoles) || keys.some(mayProtect));
+  return HOLE.test(word) && (isComputedFlag(onlyHoles) || keys.some(isSecurity));
 }

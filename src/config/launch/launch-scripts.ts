@@ -2,13 +2,17 @@
 import { dirname, join, resolve } from "node:path";
 import { ConfigError } from "../config-error.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
-import { findLostFlags, type FailedSubstitution } from "./failed-commands.ts";
-import { LAUNCHER_VARIABLES, SERVER_VARIABLES, type Variables } from "./launch-variables.ts";
+import { mayProtect } from "../syntax/find-setting.ts";
+import { findLostFlags, type FailedSubstitution, type FlagUse } from "./failed-commands.ts";
+import { SERVER_VARIABLES, isOfJava, type Variables } from "./launch-variables.ts";
 import { findCarriageReturn } from "./script-mistakes.ts";
 import { ShellVariables } from "./shell-variables.ts";
+import { hasOnlyAssignments, parseUnitVariables } from "./unit-variables.ts";
 
 /** The scripts that `zkEnv.sh` reads from `ZOOCFGDIR`, in its order. */
 export const ENV_SCRIPTS: readonly string[] = ["zookeeper-env.sh", "java.env"];
+
+const OF_SERVER: FlagUse = { variables: SERVER_VARIABLES, isSecurity: mayProtect };
 
 /** The effect of some scripts that one shell reads. */
 export interface ScriptEffects extends Pick<
@@ -48,7 +52,10 @@ export function readScripts(
       if (name === "ZOOCFGDIR") return folder;
       return env[name] ?? (SERVER_VARIABLES.includes(name) ? "" : undefined);
     };
-    const shell = new ShellVariables(inherited, readFile);
+    const shell = new ShellVariables(inherited, (path) => {
+      const text = readFile(path);
+      return text !== null && others.includes(path) ? asScript(path, text) : text;
+    });
     for (const script of [...others, ...ENV_SCRIPTS.map((name) => join(folder, name))]) {
       if (launcher?.hasRun(script) !== true) shell.follow(script);
     }
@@ -63,17 +70,39 @@ export function readScripts(
   return isSame ? [beside] : [beside, follow(resolve(named), [])];
 }
 
-function effectsOf(launcher: LauncherResult, readFile: ReadTextFile): ScriptEffects {
+/** A file for a shell or for systemd means what it does to systemd, if only that accepts it. */
+function asScript(file: string, text: string): string {
+  const trial = new ShellVariables(
+    () => undefined,
+    (path) => (path === file ? text : ""),
+  );
+  trial.follow(file);
+  if (trial.errors.length === 0 || !hasOnlyAssignments(text)) return text;
+  return Object.entries(parseUnitVariables(text))
+    .map(([name, value]) => `${name}="${value.replaceAll(/["$\\`]/gu, "\\$&")}"`)
+    .join("\n");
+}
+
+/** Returns the errors by which a run of the launcher's scripts may have lost flags. */
+export function findLauncherErrors(
+  launcher: LauncherResult,
+  use: FlagUse,
+  readFile: ReadTextFile,
+): ConfigError[] {
   // The shell carries on after a script that it cannot read, but `readFile` reports it.
   const lineEnds = launcher.scripts.flatMap((file) =>
     findCarriageReturn(file, readFile(file) ?? ""),
   );
-  const errors = [
+  return [
     ...lineEnds,
     ...launcher.errors,
-    ...findLostFlags(launcher.failures, launcher, readFile),
-    ...findCarriageReturnsInFlags(launcher),
+    ...findLostFlags(launcher.failures, launcher, use, readFile),
+    ...findCarriageReturnsInFlags(launcher, use),
   ];
+}
+
+function effectsOf(launcher: LauncherResult, readFile: ReadTextFile): ScriptEffects {
+  const errors = findLauncherErrors(launcher, OF_SERVER, readFile);
   const commands = launcher.skipped.flatMap((file) => {
     const lines = (readFile(file) ?? "").split("\n");
     return lines.filter((line) => !/^\s*#/u.test(line)).map((text) => ({ text, file }));
@@ -84,8 +113,9 @@ function effectsOf(launcher: LauncherResult, readFile: ReadTextFile): ScriptEffe
 }
 
 /** Finds those from a file that a script reads. Java splits its own variables at them. */
-function findCarriageReturnsInFlags({ assigned }: LauncherResult): ConfigError[] {
-  return LAUNCHER_VARIABLES.flatMap((key) => {
+function findCarriageReturnsInFlags({ assigned }: LauncherResult, use: FlagUse): ConfigError[] {
+  const names = use.variables.filter((name) => !isOfJava(name));
+  return names.flatMap((key) => {
     const { value = "", file = "" } = assigned.get(key) ?? {};
     const expected = "flags without a carriage return, as from a file with CRLF line ends";
     return value.includes("\r") ? new ConfigError({ file, key, expected }) : [];

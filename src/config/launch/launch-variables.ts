@@ -34,6 +34,11 @@ export const CLIENT_VARIABLES: readonly string[] = [
   ...["CLIENT_JVMFLAGS", "JVMFLAGS", JAVA_LAST],
 ];
 
+/** Whether Java itself reads a variable, and splits it by its own rules. */
+export function isOfJava(name: string): boolean {
+  return name === JAVA_LAST || JAVA_FIRST.includes(name);
+}
+
 /** Variables from whose value a launcher makes a flag. */
 const DERIVED_FLAGS: Readonly<Record<string, (value: string) => string>> = {
   ZK_SERVER_HEAP: (value) => `-Xmx${value}m`,
@@ -46,7 +51,7 @@ const DERIVED_FLAGS: Readonly<Record<string, (value: string) => string>> = {
 /** Returns the flags that Java gets from a variable. */
 export function wordsOfVariable(name: string, value: string | undefined, origin = name): Word[] {
   if (value === undefined || value === "") return [];
-  if (name === JAVA_LAST || JAVA_FIRST.includes(name)) return splitAsJava(value, origin);
+  if (isOfJava(name)) return splitAsJava(value, origin);
   return splitWords(DERIVED_FLAGS[name]?.(value) ?? value, origin);
 }
 

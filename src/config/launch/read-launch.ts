@@ -14,16 +14,20 @@ import type { Property } from "../syntax/properties.ts";
 import { readScripts, type LauncherResult, type ScriptEffects } from "./launch-scripts.ts";
 import { JAVA_FIRST, JAVA_LAST, LAUNCHER_VARIABLES, SERVER_VARIABLES } from "./launch-variables.ts";
 import { withFlagFiles, wordsOfVariable, type Variables } from "./launch-variables.ts";
+import { environmentFilesOf, ownService, type ListFolder } from "./service-files.ts";
 import { UNKNOWN } from "./shell-variables.ts";
 import { findUnclearCommands, findUnclearFlags } from "./unclear-flags.ts";
-import { UNIT_VARIABLES_FILE, isOfUnit, readUnitVariables } from "./unit-variables.ts";
+import { SERVICE, UNIT_VARIABLES_FILE, isOfUnit, parseUnitVariables } from "./unit-variables.ts";
 
 export interface LaunchOptions {
   readonly readFile?: ReadTextFile;
+  readonly listFolder?: ListFolder;
   /** Shared by the loads of one server, which must not lose a file that it has read before. */
   readonly filesRead?: Set<string>;
   /** Whether a server will use the flags, and so must know them all. @default false */
   readonly isServer?: boolean;
+  /** Whether this process only checks, for a server that `ensemble.service` may start. */
+  readonly isCheck?: boolean;
   /** Set if `zkServer.sh` has started this process. */
   readonly launcher?: LauncherResult | undefined;
 }
@@ -44,13 +48,14 @@ export function readLaunch(
   const { isServer = false, launcher } = options;
   const warnings: ConfigWarning[] = [];
   const readOptional = tolerantReader(options, warnings);
-  const readNeeded = isServer ? strictReader(options) : readOptional;
   const env = launcher === undefined ? variables : untouchedBy(launcher);
-  // systemd has read the unit's variables as root. A service that runs zkServer.sh is another unit.
-  const isInUnit = env["INVOCATION_ID"] !== undefined && launcher === undefined;
   const readSilently = tolerantReader({ ...options, filesRead: new Set() }, []);
-  const readVariables = isInUnit ? readSilently : readNeeded;
-  const unit = isOfUnit(resolve(file), readOptional) ? readUnitVariables(readVariables) : {};
+  const passed = findPassedFiles(env, options, readSilently);
+  const readPassed = options.isCheck === true ? readOptional : readSilently;
+  const readOwn = isServer ? strictReader(options) : readOptional;
+  const readNeeded: ReadTextFile = (path) => (passed.includes(path) ? readPassed : readOwn)(path);
+  const unitText = isOfUnit(resolve(file), readOptional) ? readNeeded(UNIT_VARIABLES_FILE) : null;
+  const unit = parseUnitVariables(unitText ?? "");
   const inherited = { ...unit, ...env };
   const scripts = readScripts(resolve(file), inherited, readNeeded, launcher);
   const inEnv = (name: string): Word[] => [
@@ -94,6 +99,20 @@ export function readLaunch(
     ...findHomeLogins(env, tolerantReader(options, [])),
   ];
   return { properties: properties.filter(counts), unusedFlags, unapplied, warnings };
+}
+
+/** Returns the files whose variables the server gets from systemd, which reads them as root. */
+function findPassedFiles(
+  env: Variables,
+  { isCheck = false, launcher, listFolder }: LaunchOptions,
+  readFile: ReadTextFile,
+): string[] {
+  if (!isCheck && env["INVOCATION_ID"] === undefined) return [];
+  // A service that runs zkServer.sh is not ours.
+  const isOurs = launcher === undefined;
+  const service = isCheck && isOurs ? SERVICE : ownService(readFile);
+  const named = service === undefined ? [] : environmentFilesOf(service, readFile, listFolder);
+  return isOurs ? [UNIT_VARIABLES_FILE, ...named] : named;
 }
 
 function strictReader({ readFile = readTextFile }: LaunchOptions): ReadTextFile {

@@ -10,9 +10,12 @@ export function findCarriageReturn(file: string, text: string): ConfigError[] {
 
 /** Returns what is expected in place of `NAME = VALUE` or `NAME=-Da -Db`, or else null. */
 export function findMisplacedSpace(words: readonly string[]): string | null {
-  const [first = "", second = ""] = words[0] === "export" ? words.slice(1) : words;
+  const [first = "", ...rest] = words[0] === "export" ? words.slice(1) : words;
+  const [second = ""] = rest;
   const isApart = /^[A-Z_][A-Z\d_]*$/u.test(first) && /^\+?=/u.test(second);
-  const isUnquoted = /^\w+\+?=/u.test(first) && /^["']?-/u.test(second);
+  // A flag's value may be a word of its own, as in `-name zookeeper -Da`.
+  const continues = /^\w+\+?=-/u.test(first) && rest.some((word) => word.startsWith("-D"));
+  const isUnquoted = continues || (/^\w+\+?=/u.test(first) && /^["']?-/u.test(second));
   return isApart || isUnquoted
     ? 'NAME="VALUE", with the quotes and without spaces around "="'
     : null;

@@ -1,8 +1,9 @@
-/** The variables that `ensemble.service` passes to its server. */
+/** Files of variables in systemd's syntax, such as the one of `ensemble.service`. */
 import type { ReadTextFile } from "../read-text-file.ts";
 
 export const UNIT_VARIABLES_FILE = "/etc/default/ensemble";
-const UNIT = "/etc/systemd/system/ensemble.service";
+export const SERVICE = "ensemble.service";
+const UNIT = `/etc/systemd/system/${SERVICE}`;
 
 /** Unlike a shell, systemd expands nothing, and an unquoted value ends with its line. */
 const ASSIGNMENT =
@@ -14,8 +15,12 @@ export function isOfUnit(file: string, readFile: ReadTextFile): boolean {
   return file.startsWith("/etc/zookeeper/") || [UNIT, `${UNIT}.d/override.conf`].some(namesFile);
 }
 
-export function readUnitVariables(readFile: ReadTextFile): Record<string, string> {
-  const text = readFile(UNIT_VARIABLES_FILE) ?? "";
+/** Whether systemd would use every line that is no comment. */
+export function hasOnlyAssignments(text: string): boolean {
+  return !/^[ \t]*[^\s#;]/mu.test(text.replaceAll(ASSIGNMENT, ""));
+}
+
+export function parseUnitVariables(text: string): Record<string, string> {
   const variables: Record<string, string> = {};
   for (const [, name = "", literal, quoted, bare = ""] of text.matchAll(ASSIGNMENT)) {
     const escapes = quoted === undefined ? /\\(?:\n|(.))/gu : /\\(?:\n|(["$\\`]))/gu;
