@@ -85,9 +85,7 @@ spec:
 \`\`\`
 
 The [operator](../kubernetes/tasks.md) runs it on Kubernetes.
-[\`ensemble up\`](../operate/running.md) runs it on one machine. It uses only \`replicas\`,
-\`observers\`, \`config\`, \`rebalanceClients\`, \`podTemplate.env\` and \`storage.retention.whenScaled\`. Other fields
-must keep their defaults.
+[\`ensemble up\`](../operate/running.md) runs it on one machine, where it [uses some fields, and ignores or rejects the others](../operate/running.md#settings).
 
 `;
 

@@ -124,12 +124,18 @@ function isOfStandaloneApache({ tree, historyId }: BranchSource): boolean {
   return historyId === null && (tree.getNode(CONFIG_PATH)?.data?.length ?? 0) === 0;
 }
 
-/** Differs between trees. For the same recovery point, higher counters win the election. */
+/**
+ * Differs between trees. For the same recovery point, higher counters win the election: the sum of
+ * their raises comes above 8 bits of their hash, on top of an offset of 30 bits from the key.
+ */
 function restoreCounter(key: string, raiseSum: number, raisesKey: string): number {
   return 1 + bitsOf(key, 30) + (raiseSum % 2 ** 22) * 256 + bitsOf(raisesKey, 8);
 }
 
-/** Orders by recovery point, then by counters, because ZooKeeper elects the highest zxid. */
+/**
+ * Orders by recovery point, then by counters, because ZooKeeper elects the highest zxid. It has 6
+ * bits of the point's epoch, 17 of its counter, and 9 for the raises.
+ */
 function undoCounter(point: bigint, raiseSum: number): number {
   const rank = (zxidEpoch(point) % 64) * 2 ** 17 + (zxidCounter(point) % 2 ** 17);
   return rank * 512 + (raiseSum === 0 ? 1 : 2 + (raiseSum % 509));

@@ -11,7 +11,7 @@ const CLOCK_LAG_MAX = 3600;
 /** Without a usable clock, the margin for elections that the source never saw. */
 const EPOCHS_SKIPPED = 1000;
 
-/** Epochs from here on came from the clock, and must not run far ahead of it. */
+/** Epochs from here on came from the clock. Their step is small, so that it soon passes them. */
 const CLOCK_EPOCH_MIN = 2 ** 20;
 const STEP = 1024;
 const CLOCK_STEP = 8;

@@ -7,6 +7,7 @@
  *     imported  only from an import until its old servers are gone: their lines. They may follow
  *               the members without being in the membership.
  *     founders  only while the ensemble forms: the ids of the members that may form it
+ *     verdict   the URL at which founders ask a bootstrap restore whether its store is still empty
  *     recovery  only after a recovery, a restore or a copy: how to treat volumes from before
  *     staging   only before the switch of a restore: the data that voters get onto their volumes
  *     switch    only during that switch: the voters take this data
