@@ -25,10 +25,7 @@ export function layOutRunbook(runbook: Runbook, style: RunbookStyle): string[] {
   const settings = variables.map(
     ({ name, example, meaning }) => `${name}=${example};  # ${meaning}`,
   );
-  const setUp = [
-    style.text("First set your platform's variables.", ""),
-    style.commands(settings, 0),
-  ];
+  const setUp = [style.text("Set your platform's variables.", ""), style.commands(settings, 0)];
   const places = PLATFORMS.filter(([place]) =>
     steps.some((step) => (step[place] ?? []).length > 0),
   );

@@ -11,12 +11,12 @@ export interface Variable {
 /** The examples fit the files in `manifests/`. */
 const rows: readonly (readonly [Platform, name: string, example: string, meaning: string])[] = [
   ["machine", "SERVERS", "127.0.0.1:2181", "comma-separated client addresses"],
-  ["machine", "ACCESS", '""', "TLS and login options, such as --tls-ca ca.pem --tls-cert me.pem"],
+  ["machine", "ACCESS", '""', "TLS and login options, such as --tls-ca ca.pem"],
   ["machine", "ADMIN", "http://127.0.0.1:8080", "the member's admin URL"],
   ["machine", "CURL", '""', "options for HTTPS, such as --cacert ca.pem --cert me.pem"],
   ["machine", "DATA", "/var/lib/zookeeper", "the member's dataDir; repeat for its dataLogDir"],
   ["up", "MEMBER", "data/default/quickstart/member-1", "the member's directory"],
-  ["compose", "SERVICE", "zk1", "the member; if it is down, use another one for exec"],
+  ["compose", "SERVICE", "zk1", "the member, or a running one for exec"],
   ["machine", "ARCHIVE", "/backups", "the archive"],
   ["machine", "ARCHIVER", "127.0.0.1:8090", "the archiver's address, from the alert"],
   ["kubernetes", "NS", "default", "the namespace"],

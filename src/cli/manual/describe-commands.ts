@@ -45,7 +45,7 @@ export class CommandManual {
     return [
       escape(description.endsWith(".") ? description : `${description}.`),
       code(`${namesOf(command).join(" ")} ${command.usage()}`),
-      ...(rows.length === 0 ? [] : [table(["Argument or option", "Meaning"], rows)]),
+      ...(rows.length === 0 ? [] : [table(["Parameter", "Meaning"], rows)]),
       ...(links.length === 0 ? [] : [`Shared options: ${links.join(", ")}.`]),
       ...this.#describeNotes(command),
       ["```sh", ...formatExamples(command), "```"].join("\n"),
