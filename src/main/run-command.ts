@@ -18,6 +18,7 @@ import {
   onRelayedSignal,
   behaveAsServer,
   checkArguments,
+  controlPauses,
   endBySignal,
   findInheritedDescriptors,
   hideExperimentalWarnings,
@@ -84,6 +85,7 @@ async function main(pipes: SharedPipes): Promise<void> {
       // Loaded only here to save memory, because commands such as the operator run no server.
       const { startServer } = await import("../server/index.ts");
       const server = await startServer({ ...options, clock: serverClock });
+      controlPauses(() => server.isShared());
       describeServer = () => server.describe();
       started.resolve(server);
       return server;

@@ -94,6 +94,8 @@ export interface RunningServer {
   expect(lines: readonly ServerSpec[]): void;
   /** Returns a few lines for people: the server's role, load and connections. */
   describe(): string;
+  /** Whether it has had clients of several accounts. */
+  isShared(): boolean;
   /** Returns the most memory that this server's data may take. */
   dataBytesMax(): number;
   /** Ends a session, as the admin command `end_session` does. @throws Error with its refusal */
@@ -300,12 +302,16 @@ function portsOf(
 
 function controlsOf(
   context: MemberContext,
-): Pick<RunningServer, "reload" | "prepareAndReload" | "describe" | "dataBytesMax" | "endSession"> {
+): Pick<
+  RunningServer,
+  "reload" | "prepareAndReload" | "describe" | "isShared" | "dataBytesMax" | "endSession"
+> {
   const { facts } = context;
   return {
     reload: () => facts.settings.reload(),
     prepareAndReload: () => facts.settings.prepareAndReload(),
     describe: () => describeServer(facts),
+    isShared: () => facts.clients.accounts.areSeveral,
     dataBytesMax: () => dataBytesMaxOf(context),
     async endSession(id) {
       const { data = {} } = await endSession(facts, id);

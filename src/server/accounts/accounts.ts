@@ -62,6 +62,11 @@ export class Accounts {
     return [...this.#byId.values()];
   }
 
+  /** Idle accounts count, and so do those of clients whose requests other servers forward. */
+  get areSeveral(): boolean {
+    return this.#byId.size > 1;
+  }
+
   /** The sums of each rule; none if no limit and no rule is set. */
   get usageByRule(): ReadonlyMap<string, Usage> {
     const { defaults, rules } = this.#settings;

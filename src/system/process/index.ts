@@ -6,5 +6,5 @@ export { onRelayedSignal } from "./relayed-signals.ts";
 export { releaseStreams } from "./release-streams.ts";
 export { behaveAsServer, hideExperimentalWarnings, onStopSignal } from "./server-process.ts";
 export { StandardStreams } from "./standard-streams.ts";
-export { tuneEngine } from "./tune-engine.ts";
+export { controlPauses, tuneEngine } from "./tune-engine.ts";
 export type { ClosableLogger, LoggerOptions } from "./winston-logger.ts";

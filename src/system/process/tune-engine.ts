@@ -32,7 +32,6 @@ export function tuneEngine(): void {
   // A request passes through many small methods. The default of 920 leaves most of them as calls.
   setFlagsFromString("--max-inlined-bytecode-size-cumulative=2000");
   controlHeapGrowth();
-  controlPauses();
 }
 
 /**
@@ -74,13 +73,18 @@ export function chooseTriggerPercent(percent: number, promotedBytes: number): nu
   return Math.max(Trigger.least, Math.min(Trigger.most, percent + Trigger.step, fitting));
 }
 
-function controlPauses(): void {
+/**
+ * Early collections also promote what would have died soon, and so cost throughput.
+ *
+ * @param isWanted whether anybody gains by short pauses.
+ */
+export function controlPauses(isWanted: () => boolean): void {
   let percent: number = Trigger.most;
   let oldBytes = oldSpaceBytes();
   onCollections(({ length }) => {
     const grownBytes = oldSpaceBytes() - oldBytes;
     oldBytes += grownBytes;
-    const next = chooseTriggerPercent(percent, grownBytes / length);
+    const next = isWanted() ? chooseTriggerPercent(percent, grownBytes / length) : Trigger.most;
     if (next !== percent) setFlagsFromString(`--minor-gc-task-trigger=${next}`);
     percent = next;
   });

@@ -396,3 +396,11 @@ describe("Requests in flight", () => {
     expect(inFlight()).toEqual([false, false]);
   });
 });
+
+test("a server is shared from its second account on, also once that is idle", () => {
+  const { accounts } = server.processor;
+  many(2, () => server.clientWithSession().getData(1, "/"));
+  expect(accounts.areSeveral).toBe(false);
+  accounts.release(accounts.acquire([{ scheme: "ip", id: "192.0.2.1" }]));
+  expect(accounts.areSeveral).toBe(true);
+});
