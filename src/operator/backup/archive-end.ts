@@ -2,7 +2,7 @@
 import { familyOf } from "../../backup/index.ts";
 import type { KubeObject } from "../../kube/index.ts";
 import { formatHex, makeZxid } from "../../wire/index.ts";
-import type { ScheduleSpec } from "../api/backup-schemas.ts";
+import type { ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import type { ScheduleStatus } from "../api/backup-status.ts";
 import type { Ensemble } from "../api/index.ts";
 import { hashOf } from "../objects/applied-children.ts";
@@ -12,9 +12,9 @@ import { ARCHIVE_AFTER_STOP, isArchived } from "../plan/archiving.ts";
 import type { ActiveArchive, ArchiveEnd } from "../plan/ensemble-wanted.ts";
 import { readRecord, readStopping } from "../plan/record.ts";
 import type { BackupContext } from "../desired/backup-children.ts";
+import { locationOf } from "../desired/backup-pods.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
-import { placeOf } from "./shared-history.ts";
 
 type RecordedEnd = ScheduleStatus["end"];
 
@@ -147,4 +147,10 @@ export function describeCompleted(schedule: KubeObject): Report | null {
 function reportComplete(state: string): Report {
   const message = `The Ensemble is ${state}. The archive has its last transaction`;
   return { phase: "Suspended", message, facts: { complete: true } };
+}
+
+/** Leaves out the settings of a bucket. Its hash is in the status, so the format must stay. */
+function placeOf(store: StoreSpec): string {
+  const [address] = locationOf(store).split("?");
+  return JSON.stringify([address, store.volume?.claimName, store.nfs?.server, store.nfs?.path]);
 }

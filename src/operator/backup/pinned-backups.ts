@@ -14,7 +14,8 @@ import { OperatorError } from "../operator-error.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
 import { BACKUP, STORE } from "./resources.ts";
-import { findRival, mayShareLocation } from "./shared-history.ts";
+import { hasRival, placeOfStore } from "./shared-history.ts";
+import { mayBeSamePlace } from "./store-place.ts";
 import { keyOfUnwatched, syncUnwatched } from "./unwatched-children.ts";
 
 type Schedule = BackupOwner<ScheduleSpec>;
@@ -37,7 +38,7 @@ export async function syncPins(schedule: Schedule, tools: BackupTools): Promise<
   });
   const pins = cache.inGroup(BACKUP, namespace).flatMap((backup) => pinOf(backup, schedule) ?? []);
   const map = buildPinsMap(owner, formatPins(pins)) as Manifest;
-  const failure = await syncUnwatched(map, findRival(cache, schedule) === undefined, uid, tools);
+  const failure = await syncUnwatched(map, !hasRival(cache, schedule), uid, tools);
   if (failure === null) return null;
   const effect = (await removePins(map, tools))
     ? "Nothing is pruned"
@@ -81,12 +82,13 @@ export function couldPruneBackup(
 ): boolean {
   const { namespace, spec } = schedule;
   const families = [ensemble.status?.ensembleUid, ...formerArchives(spec, ensemble).map(familyOf)];
+  const place = placeOfStore(cache, namespace, spec.store);
   return cache.inGroup(BACKUP, namespace).some((backup) => {
     const pin = pinOf(backup, schedule);
     if (pin === null) return false;
     const own = readOwner<BackupSpec>(backup).spec;
     if ("sinceMs" in pin) return own.ensemble === spec.ensemble;
-    const isHere = mayShareLocation(cache, namespace, [own.store, spec.store]);
+    const isHere = mayBeSamePlace(placeOfStore(cache, namespace, own.store), place);
     return isHere && families.includes(familyOf(pin.history));
   });
 }

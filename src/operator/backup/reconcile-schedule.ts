@@ -53,7 +53,7 @@ import { describeOrphanedArchive } from "./orphaned-archive.ts";
 import { couldPruneBackup, distrustPins, syncPins } from "./pinned-backups.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { STORE } from "./resources.ts";
-import { findRival } from "./shared-history.ts";
+import { findRival, pruningOf } from "./shared-history.ts";
 import { syncUnwatched } from "./unwatched-children.ts";
 
 /** Poll interval for the archiver. */
@@ -110,14 +110,16 @@ export async function reconcileSchedule(
   const { continues = findContinued(tools, context), ...kept } = findKept(live, ensemble, pod);
   const image = chooseImage(live, ensemble, tools.image);
   const isPreviousRelease = image !== tools.image && !readsPins && !isLaterImage(image, PREVIOUS);
-  const rival = isPruning(spec) ? findRival(tools.cache, schedule) : undefined;
+  const pruning = pruningOf(tools.cache, schedule);
+  const rival = isPruning(spec) ? findRival(tools.cache, namespace, pruning) : undefined;
   // That release knows no pin file.
   const needsPins =
     isPreviousRelease && isPruning(spec) && couldPruneBackup(tools.cache, schedule, ensemble);
   const keepsAll = rival !== undefined || needsPins;
   const rests = rest !== null;
   const loginUid = await readLoginUid(ensemble, live, tools);
-  const options = { ...kept, sourcesDigest: digest, loginUid, rests, isPreviousRelease, keepsAll };
+  const retention = { isPreviousRelease, keepsAll, pruning };
+  const options = { ...kept, ...retention, sourcesDigest: digest, loginUid, rests };
   await syncChild(tools, buildArchiver(owner, { ...context, image, continues }, options));
   await syncChild(tools, buildArchiverService(owner));
   const policy = buildBackupPolicy(owner, name, { ...tools, ensemble }, "monitoring");
@@ -221,7 +223,8 @@ function describeRetention(
 ): Report {
   if (rival !== undefined) {
     const cause = `EnsembleBackupSchedule ${rival} has another spec.retention for this Ensemble`;
-    const remedy = "Give both the same retention, or stores with different buckets or prefixes";
+    const remedy =
+      "Give both the same retention, or stores with different buckets, prefixes or paths";
     return withWarning(report, `Nothing is pruned, because ${cause}. ${remedy}`);
   }
   const problem = needsPins

@@ -45,6 +45,9 @@ export const SIZED_BY = "ensemble.dev/sized-by";
 /** Annotation of an archiver's Deployment with the pod settings that it has from its ensemble. */
 export const INHERITED = "ensemble.dev/inherited-settings";
 
+/** Annotation of an archiver's Deployment that says which history it prunes, and how. */
+export const PRUNING = "ensemble.dev/pruning";
+
 /** The restore of an ensemble's `spec.bootstrap.restore` has its name with this suffix. */
 export const BOOTSTRAP_SUFFIX = "-bootstrap";
 
@@ -107,6 +110,8 @@ export interface ArchiverOptions {
   readonly isPreviousRelease?: boolean;
   /** Whether the retention is left out. @default false */
   readonly keepsAll?: boolean;
+  /** The value of `PRUNING`, for an archiver that its pin file can stop. */
+  readonly pruning?: object;
   readonly sourcesDigest?: string | undefined;
   /** The uid of the Secret with the password, if the pod logs in. */
   readonly loginUid?: string | undefined;
@@ -130,6 +135,7 @@ export function buildArchiver(
     rests = false,
     isPreviousRelease = false,
     keepsAll = false,
+    pruning,
   }: ArchiverOptions = {},
 ): object {
   const settings = keptSettings ?? formatInherited(latest);
@@ -158,9 +164,13 @@ export function buildArchiver(
   const resources = given ?? keptResources;
   const pod = { ensemble, image, instance, store, args, resources, ...accessOf(ensemble) };
   const replicas = spec.suspended || rests ? 0 : 1;
+  const annotations = {
+    [INHERITED]: settings,
+    ...(hasPins && pruning && { [PRUNING]: JSON.stringify(pruning) }),
+  };
   return buildDeployment(
     owner,
-    { replicas, annotations: { [INHERITED]: settings } },
+    { replicas, annotations },
     {
       ...pod,
       pinsName: hasPins ? pinsName(owner.name) : undefined,

@@ -18,6 +18,7 @@ const STORES = {
   twin: { azure: { container: "backups", endpoint: "https://one.example" } },
   folder: { azure: { ...AZURE, prefix: "long" } },
   account: { azure: { ...AZURE, account: "two" } },
+  endpoint: { azure: { container: "backups", endpoint: "https://two.blob.core.windows.net" } },
 };
 
 /** The schedule `short` prunes. `react()` is too short for a poll, so only a watch can act. */
@@ -115,6 +116,7 @@ test.each<[string, Json]>([
   ["another Ensemble", { ensemble: "other" }],
   ["another prefix", { store: "folder" }],
   ["another account", { store: "account" }],
+  ["another account's endpoint", { store: "endpoint" }],
 ])("an archiver stays as it is beside a schedule with %s", async (_, spec) => {
   const site = await open();
   const before = site.archiverOf("short");
@@ -151,6 +153,39 @@ test("the archiver of a refused schedule stops pruning too", async () => {
   site.server.remove(SCHEDULES, "long");
   await site.react();
   expect(site.prunes("short")).toBe(true);
+});
+
+test("a refused schedule's archiver does not prune by a retention that both have left", async () => {
+  const site = await open();
+  const longer = { retention: { all: "30d" } };
+  await site.add(SHORT);
+  await site.edit("short", { ...longer, schedule: "at night" });
+  await site.edit("long", longer);
+  await site.restart();
+  expect(site.archiverOf("short")).toContain('"--keep","1d"');
+  expect(["short", "long"].map(site.prunes)).toEqual([false, true]);
+  await site.edit("short", { schedule: SPEC.schedule });
+  expect(site.archiverOf("short")).toContain('"--keep","30d"');
+  expect(["short", "long"].map(site.prunes)).toEqual([true, true]);
+});
+
+test.each<[string, Json]>([
+  ["store", { store: "folder" }],
+  ["Ensemble", { ensemble: "other" }],
+])("a refused schedule's archiver has the rivals of its former %s", async (_, spec) => {
+  const site = await open();
+  await site.edit("short", { ...spec, schedule: "at night" });
+  expect(site.prunes("short")).toBe(true);
+  await site.add({});
+  expect(site.prunes("short")).toBe(false);
+});
+
+test("a lone archiver prunes only by the retention that its schedule has now", async () => {
+  const site = await open();
+  await site.edit("short", { retention: { all: "7d" } });
+  expect(site.prunes("short")).toBe(true);
+  await site.edit("short", { retention: { all: "30d" }, schedule: "at night" });
+  expect(site.prunes("short")).toBe(false);
 });
 
 test("a new operator leaves the archiver without its retention, and is then idle", async () => {

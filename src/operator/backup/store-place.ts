@@ -1,0 +1,63 @@
+/**
+ * Tells whether two stores may have one location. In doubt they do: that stops pruning with a
+ * warning, whereas the opposite error deletes backups. So a private host's name proves nothing,
+ * because one server may have several.
+ */
+import { posix } from "node:path";
+import type { StoreSpec } from "../api/backup-schemas.ts";
+
+/** What a store's spec proves about its location. A missing field may have any value. */
+export interface Place {
+  readonly kind?: "bucket" | "container" | "volume" | "nfs";
+  /** The provider of a bucket, or the account of a container. */
+  readonly owner?: string | undefined;
+  readonly path?: string;
+}
+
+const AWS_HOST = /(?:^|\.)s3[.-].*amazonaws\.com(?:\.cn)?$/u;
+const GOOGLE_HOST = /\.googleapis\.com$/u;
+const AZURE_HOST = /^([a-z0-9]+)(?:[.-][\w.-]+)?\.blob\.(?:core|storage\.azure)\./u;
+
+export function findPlace({ s3, gcs, azure, volume, nfs, podTemplate }: StoreSpec): Place {
+  if (s3 !== undefined) {
+    const owner = providerOf(s3.endpoint, podTemplate);
+    return { kind: "bucket", owner, path: pathOf(s3.bucket, s3.prefix) };
+  }
+  if (gcs !== undefined)
+    return { kind: "bucket", owner: "google", path: pathOf(gcs.bucket, gcs.prefix) };
+  if (azure !== undefined) {
+    const owner = AZURE_HOST.exec(hostOf(azure.endpoint))?.[1] ?? azure.account;
+    return { kind: "container", owner, path: pathOf(azure.container, azure.prefix) };
+  }
+  if (volume !== undefined) return { kind: "volume", path: volume.claimName };
+  return nfs === undefined ? {} : { kind: "nfs", path: pathOf(nfs.path) };
+}
+
+export function mayBeSamePlace(one: Place, other: Place): boolean {
+  return (["kind", "owner", "path"] as const).every(
+    (field) =>
+      one[field] === undefined || other[field] === undefined || one[field] === other[field],
+  );
+}
+
+/** Returns undefined if the pod's variables may name the endpoint. */
+function providerOf(
+  endpoint: string | undefined,
+  { env = [] }: StoreSpec["podTemplate"] = {},
+): string | undefined {
+  if (endpoint === undefined) {
+    const isNamed = env.some(({ name }) => name.startsWith("AWS_ENDPOINT_URL"));
+    return isNamed ? undefined : "aws";
+  }
+  const host = hostOf(endpoint);
+  if (AWS_HOST.test(host)) return "aws";
+  return GOOGLE_HOST.test(host) ? "google" : "other";
+}
+
+function hostOf(endpoint = ""): string {
+  return URL.parse(endpoint)?.hostname.replace(/\.$/u, "") ?? "";
+}
+
+function pathOf(root: string, prefix = ""): string {
+  return posix.join("/", root, prefix, "/");
+}
