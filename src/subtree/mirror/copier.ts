@@ -5,16 +5,18 @@
  */
 import { ZkError, hasCode } from "../../client/index.ts";
 import { ReadBacklog } from "../../recipes/index.ts";
+import { NodeKind, nodeKind } from "../../tree/index.ts";
 import { counterOf, isSameAcl, openAcl } from "../../wire/index.ts";
 import { AclReplaced, isInterim, type Target } from "../rules/index.ts";
 import { pathAt } from "../subtree-format.ts";
 import { parentSubpath } from "../subtree-table.ts";
 import type { Counters } from "./counters.ts";
 import { HeldCopies } from "./held-copies.ts";
-import { hasSameKind, isSpent } from "./kinds.ts";
+import { isSpent } from "./kinds.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
+import { MisfitCopies } from "./misfit-copies.ts";
 import type { PairReader, SeenPair } from "./pair-reader.ts";
 import { planStep, type Pair, type Plan, type Step } from "./plan-step.ts";
 import type { Problem } from "./state-format.ts";
@@ -70,6 +72,7 @@ export class Copier {
   /** Paths that could not be written, by the parent that they wait for. */
   readonly #orphans = new Map<string, Set<string>>();
   readonly #held: HeldCopies;
+  readonly #misfits = new MisfitCopies();
   /** Paths whose next refusal is final, because their parent was unlocked if that is possible. */
   readonly #unlockedFor = new Set<string>();
   readonly #overQuota = new Set<string>();
@@ -93,6 +96,16 @@ export class Copier {
     if (markStale) this.#stale.set(subpath, {});
     if (this.#waiting === null) this.visit(subpath);
     else this.#waiting.add(subpath);
+  }
+
+  /**
+   * Takes an event of the target. This mirror's own writes need no visit, except at a misfit: its
+   * deletion must lead to a new copy, and a create below it may have been in flight.
+   */
+  targetChanged(subpath: string): void {
+    const { writer, counters } = this.#parts;
+    const isDone = writer.takeEcho(subpath) && !this.#misfits.covers(subpath);
+    if (!isDone && !counters.isTemporary(subpath)) this.add(subpath);
   }
 
   /** Visits a path soon, even during the first scan. */
@@ -119,7 +132,7 @@ export class Copier {
   }
 
   isStale(subpath: string): boolean {
-    return this.#stale.has(subpath) || this.#parts.writer.isPurging(subpath);
+    return this.#stale.has(subpath) || this.#misfits.covers(subpath);
   }
 
   replaying(subpath: string): void {
@@ -206,9 +219,7 @@ export class Copier {
   }
 
   async #visit(subpath: string, visit: Visit, done: Promise<void>): Promise<Iterable<string>> {
-    const { reader, writer, counters, status } = this.#parts;
-    // A recursive visit follows the purge.
-    if (writer.isPurging(subpath)) return [];
+    const { reader, counters, status } = this.#parts;
     const isDeep = this.#deep.delete(subpath);
     const orphans = [...(this.#orphans.get(subpath) ?? [])];
     this.#orphans.delete(subpath);
@@ -225,13 +236,18 @@ export class Copier {
       this.#deep.add(subpath);
       return orphans.filter((orphan) => this.#unlockedFor.has(orphan));
     }
+    if (this.#misfits.note(subpath, seen)) {
+      keepForNextVisit();
+      this.#deep.add(subpath);
+      return [subpath];
+    }
     // The target would remove such a copy again, so it is created only for a child.
     const isLeftOut =
       seen.copy === null &&
       seen.original !== null &&
       orphans.length === 0 &&
       isSpent(seen.original, status.clock.wallMs());
-    const pair = isLeftOut ? { ...seen, original: null } : seen;
+    const pair = isLeftOut || this.#misfits.covers(subpath) ? { ...seen, original: null } : seen;
     const { step, conflict } = this.plan(subpath, pair);
     if (step !== undefined || conflict !== undefined) await this.awaitReplay?.();
     // An ACL takes several requests, and the replay must not write between them, nor end them.
@@ -281,8 +297,6 @@ export class Copier {
       const copied = options.filter.hasAll ? original.stat.numChildren : 0;
       const reached = copy === null ? copied : counterOf(copy.stat);
       if (counterOf(original.stat) > reached) counters.suspect(subpath);
-      const isMisfit = copy?.stat.ephemeralOwner === 0n && !hasSameKind(original, copy);
-      if (isMisfit) return { step: { type: "purge" } };
     } else if (copy === null) counters.suspectParentOf(subpath);
     return this.planStep(subpath, pair, this.#held.keepsOpen(subpath, pair));
   }
@@ -331,10 +345,6 @@ export class Copier {
     status.solved(subpath);
     this.#unlockedFor.delete(subpath);
     this.#overQuota.delete(subpath);
-    if (step?.type === "purge") {
-      this.#deep.add(subpath);
-      return { next: [subpath], hasCopy: false };
-    }
     if (original === null) {
       const hasCopy = copy !== null && step?.type !== "delete";
       return { next: hasCopy ? [] : [parentSubpath(subpath)], hasCopy };
@@ -380,7 +390,8 @@ export class Copier {
     const isRefusal = error instanceof ZkError && hasCode(error, ...refusals);
     if (!isRefusal && !(error instanceof AclReplaced)) throw error;
     if (hasCode(error, "quotaExceeded")) this.#overQuota.add(subpath);
-    this.#report(subpath, "refused", hasCode(error, "unimplemented") ? NO_TTL : error.message);
+    const lacksTtl = hasCode(error, "unimplemented") && createsTtl(step);
+    this.#report(subpath, "refused", lacksTtl ? NO_TTL : error.message);
     return [];
   }
 
@@ -399,4 +410,8 @@ export class Copier {
       throw new MirrorError("conflict", `Conflict at '${path}' of the target: ${reason}`);
     }
   }
+}
+
+function createsTtl(step: Step): boolean {
+  return step.type === "create" && nodeKind(step.original.storedOwner) === NodeKind.ttl;
 }

@@ -99,7 +99,7 @@ export class Handover {
   /** Tells whether a stop of the source would be short. */
   report(): Promise<HandoverReport> {
     return this.#withVerifier(async (verifier) => {
-      const differences = await verifier.check();
+      const differences = await this.#check(verifier);
       const { phase, lagSeconds } = this.#status.report();
       if (phase !== "following" || (lagSeconds ?? Infinity) > LAG_SECONDS_MAX)
         return behind("Catching up with the source");
@@ -124,7 +124,7 @@ export class Handover {
     if (!this.#isSourceStopped) return behind("The source has not committed the stop");
     if (!this.#stopMirror.signal.aborted) {
       this.#equalZxid = verifier.targetZxid;
-      const differences = await verifier.check();
+      const differences = await this.#check(verifier);
       const left = differences.find(({ writes }) => writes > 0) ?? differences[0];
       if (left !== undefined)
         return { ...behind(this.#describe(left)), awaitsSessions: left.writes === 0 };
@@ -132,11 +132,20 @@ export class Handover {
     }
     // Only a check after the mirror's last write counts.
     await this.#mirroring;
-    const changed = (await verifier.check()).find((one) => !this.#hasExpiredAtSource(one));
+    const changed = (await this.#check(verifier)).find((one) => !this.#hasExpiredAtSource(one));
     if (changed === undefined) return { state: "verified" };
     const message = `The subtree has changed after the last copy. ${this.#describe(changed)}`;
     this.#failure.reject(new MirrorError("conflict", message));
     return behind(message);
+  }
+
+  /** If the target's clock is behind, a copy has the older mtime even after its renewal. */
+  async #check(verifier: Verifier): Promise<Difference[]> {
+    const { caughtUpZxid } = this.#status;
+    const differences = await verifier.check();
+    return differences.filter(
+      ({ renewalZxid }) => renewalZxid === undefined || renewalZxid > caughtUpZxid,
+    );
   }
 
   /** A stopped source still removes containers and TTL znodes. So will the target. */

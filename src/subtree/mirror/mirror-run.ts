@@ -116,9 +116,7 @@ export class MirrorRun {
         copier.add(subpath);
         if (type === "nodeCreated") counters.suspectParentOf(subpath);
       }),
-      this.#watch("target", (subpath) => {
-        if (!writer.takeEcho(subpath) && !counters.isTemporary(subpath)) copier.add(subpath);
-      }),
+      this.#watch("target", (subpath) => copier.targetChanged(subpath)),
     ]);
     await this.#recordSource(state, writer);
     ending.signal.throwIfAborted();
@@ -224,10 +222,12 @@ export class MirrorRun {
     const catchUp = (): Promise<void> =>
       status.measure(async () => {
         await client.sync();
+        const zxid = client.lastZxidSeen;
         await awaitReplay();
         await replay?.findHidden();
         await copier.settled();
         await copier.finish();
+        return zxid;
       });
     void this.#repeat(PUBLISH_MS, publish);
     await this.#copyAll(parts, copier);

@@ -54,6 +54,7 @@ export class MirrorStatus {
   readonly #warned = new Set<string>();
   #failures: Streak | undefined;
   #caughtUpMs: number | null = null;
+  #caughtUpZxid = 0n;
 
   constructor(process: string, clock: Clock, onEvent: (event: MirrorEvent) => void) {
     this.process = process;
@@ -100,17 +101,22 @@ export class MirrorStatus {
     this.enter("comparing");
   }
 
-  /** @param catchUp resolves when all changes before its call are dealt with. */
-  async measure(catchUp: () => Promise<void>): Promise<void> {
+  /** The source's transactions up to this one are dealt with. */
+  get caughtUpZxid(): bigint {
+    return this.#caughtUpZxid;
+  }
+
+  /** @param catchUp deals with all changes before its call, and returns a zxid that covers them. */
+  async measure(catchUp: () => Promise<bigint>): Promise<void> {
     const startMs = this.clock.wallMs();
-    await catchUp();
+    this.#caughtUpZxid = await catchUp();
     this.#caughtUpMs = startMs;
   }
 
   wrote(type: Step["type"], path: string, conflict: string | undefined): void {
     if (type === "create") this.counts.created += 1;
     if (type === "setData" || type === "setAcl") this.counts.changed += 1;
-    if (type === "delete" || type === "purge") this.counts.deleted += 1;
+    if (type === "delete") this.counts.deleted += 1;
     if (conflict !== undefined) this.#onEvent({ event: "overwritten", path, reason: conflict });
   }
 

@@ -30,8 +30,6 @@ export type Step =
   | ({ readonly type: "setData"; readonly stat: Stat } & Pick<Original, "data" | "version">)
   | { readonly type: "setAcl"; readonly stat: Stat; readonly acl: readonly Acl[] }
   | { readonly type: "delete"; readonly stat: Stat }
-  /** Deletes a copy of the wrong kind with all below it, in several transactions. */
-  | { readonly type: "purge" }
   /** Writes a receipt for a node that equals its original. */
   | { readonly type: "adopt"; readonly stat: Stat }
   /** Deletes a receipt whose node is gone. */

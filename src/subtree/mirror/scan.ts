@@ -9,6 +9,7 @@ import { lastingAcl } from "../rules/index.ts";
 import { pathAt } from "../subtree-format.ts";
 import type { Copier, CopierParts } from "./copier.ts";
 import { MirrorError } from "./mirror-error.ts";
+import { isMisfit } from "./misfit-copies.ts";
 import type { NewParent, SeenPair } from "./pair-reader.ts";
 import { isProven } from "./plan-step.ts";
 import { isStepFailure, type PathStep } from "./target-writer.ts";
@@ -106,7 +107,7 @@ export class Scan {
       if (this.#mayInherit && isSameAcl(acl, openAcl)) copier.add(subpath);
       return { pair, isNew: { acl: pair.inherits === true ? undefined : acl } };
     }
-    const needsCopier = (original === null) !== (copy === null) || step?.type === "purge";
+    const needsCopier = (original === null) !== (copy === null) || isMisfit(pair);
     if (needsCopier) copier.markRecursive(subpath);
     if (needsCopier || step !== undefined || conflict !== undefined) copier.visit(subpath);
     return needsCopier || original === null ? null : { pair };

@@ -6,7 +6,7 @@
 import { MultiError, hasCode, type TransactionOp, type ZkError } from "../../client/index.ts";
 import { createOp } from "../plan-batches.ts";
 import type { Target } from "../rules/index.ts";
-import { pathAt, subpathIn } from "../subtree-format.ts";
+import { pathAt } from "../subtree-format.ts";
 import { lifetimeOf } from "../subtree-table.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { Step } from "./plan-step.ts";
@@ -38,7 +38,6 @@ export class TargetWriter {
   readonly #checks: readonly TransactionOp[];
   /** Paths with a write in flight whose event has not arrived. */
   readonly #echoes = new Set<string>();
-  readonly #purging = new Set<string>();
 
   /** @param signal aborts at the end of the run. */
   constructor(target: Target, fence: Fence | null, signal: AbortSignal) {
@@ -58,11 +57,6 @@ export class TargetWriter {
     return this.#echoes.delete(subpath);
   }
 
-  /** Whether a relative path is in a subtree that is being deleted, which a write would delay. */
-  isPurging(subpath: string): boolean {
-    return this.#purging.values().some((top) => subpathIn(top, subpath) !== null);
-  }
-
   /** @throws Interruption when the fence refuses; MirrorError when the state cannot be written. */
   async commit(...ops: readonly TransactionOp[]): Promise<void> {
     this.#signal.throwIfAborted();
@@ -80,7 +74,6 @@ export class TargetWriter {
 
   /** @throws ZkError when the target rejects the step, or the copy has changed; AclReplaced. */
   async execute(subpath: string, step: Step, hasReceipt: boolean): Promise<void> {
-    if (step.type === "purge") return this.#purge(subpath);
     await this.executeAll([{ subpath, step, hasReceipt }]);
     if (step.type !== "setAcl") return;
     // A transaction cannot set an ACL. This request is bound to the session that has the lock.
@@ -88,7 +81,7 @@ export class TargetWriter {
     await this.#target.setAcl(pathAt(this.#target.root, subpath), step.acl, step.stat.aversion);
   }
 
-  /** One transaction, which neither sets an ACL nor purges. @throws as `execute` does. */
+  /** One transaction, which sets no ACL. @throws as `execute` does. */
   async executeAll(steps: readonly PathStep[]): Promise<void> {
     const raises = new VersionRaises();
     const ops = steps.flatMap((one) => {
@@ -105,18 +98,6 @@ export class TargetWriter {
       if (steps.some(({ step }) => shrinks(step))) this.freedCount += 1;
     } finally {
       for (const { subpath } of steps) this.#echoes.delete(subpath);
-    }
-  }
-
-  /** Only an exclusive mirror purges, so this needs no fence and leaves no receipts. */
-  async #purge(subpath: string): Promise<void> {
-    const { client, root } = this.#target;
-    this.#purging.add(subpath);
-    try {
-      await client.deleteSubtree(pathAt(root, subpath), { signal: this.#signal });
-      this.freedCount += 1;
-    } finally {
-      this.#purging.delete(subpath);
     }
   }
 
@@ -138,7 +119,6 @@ export class TargetWriter {
       case "adopt":
         return receipt(String(step.stat.mzxid), step.stat.aversion);
       case "delete":
-      case "purge":
       case "forget":
         return hasReceipt ? [{ type: "delete", path }] : [];
     }
@@ -157,7 +137,6 @@ function opOf(path: string, step: Step): TransactionOp | null {
       return { type: "check", path, version: step.stat.version };
     case "delete":
       return { type: "delete", path, version: step.stat.version };
-    case "purge":
     case "forget":
       return null;
   }

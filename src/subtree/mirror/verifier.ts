@@ -10,7 +10,8 @@ import { ReadBacklog, childrenOf, orNull, unlessAborted } from "../../recipes/in
 import { CHILD_COUNTER_MAX, counterOf } from "../../wire/index.ts";
 import { pathAt, subpathIn } from "../subtree-format.ts";
 import { parentSubpath } from "../subtree-table.ts";
-import { hasSameKind, isSpent, kindOptions, requireKinds, type KindAndStat } from "./kinds.ts";
+import { hasSameKind, isSpent, kindOptions, leastVersion, requireKinds } from "./kinds.ts";
+import type { KindAndStat } from "./kinds.ts";
 import { Interruption } from "./mirror-error.ts";
 import type { Side, Sides } from "./mirror-options.ts";
 
@@ -19,6 +20,8 @@ export interface Difference {
   readonly reason: string;
   /** How many writes the copy lacks; 0 for an ephemeral znode, which is not copied. */
   readonly writes: number;
+  /** Set if only a TTL copy's mtime is behind: the zxid of the write that it may lack. */
+  readonly renewalZxid?: bigint;
   /** When it was read. */
   readonly seenMs: number;
   readonly original: KindAndStat | null;
@@ -123,7 +126,7 @@ async function readNode({ client, root }: Side, subpath: string): Promise<Seen |
 function compare(
   original: Seen | null,
   copy: Seen | null,
-): Pick<Difference, "reason" | "writes"> | null {
+): Pick<Difference, "reason" | "writes" | "renewalZxid"> | null {
   if (original?.stat.ephemeralOwner !== 0n) {
     if (copy !== null) return { reason: "only the target has it", writes: 1 };
     return original && { reason: "a session at the source still owns it", writes: 0 };
@@ -136,5 +139,7 @@ function compare(
   if (!hasSameKind(original, copy)) return { reason: "its type differs", writes };
   if (copy.hash !== original.hash) return { reason: "its data differs", writes };
   if (versions > 0) return { reason: "its version is behind", writes };
-  return counters > 0 ? { reason: "its sequence counter is behind", writes } : null;
+  if (counters > 0) return { reason: "its sequence counter is behind", writes };
+  if (leastVersion(original.stat, copy) <= copy.stat.version) return null;
+  return { reason: "its copy would expire first", writes, renewalZxid: original.stat.mzxid };
 }

@@ -4,6 +4,7 @@ import { ZkError } from "../../../src/client/index.ts";
 import { wantsStoredOwner } from "../../../src/client/stored-owner.ts";
 import { Handover, MirrorStatus, type HandoverReport } from "../../../src/subtree/mirror/index.ts";
 import { systemTimers as clock } from "../../../src/system/index.ts";
+import { Perms, openAcl } from "../../../src/wire/index.ts";
 import { Server, type WatchedClient } from "../../integration/support/copy-tools.ts";
 import { DEADLINE_MS } from "../../support/deadline.ts";
 
@@ -26,8 +27,8 @@ async function open(...targetSettings: string[]) {
   const created: string[] = [];
   const endAt = (server: Server) => ({
     root: "/app",
-    connect: async (): Promise<WatchedClient> => {
-      const client = server.connect("super");
+    connect: async (user = "super"): Promise<WatchedClient> => {
+      const client = server.connect(user);
       client.intercept = (writes, send) => {
         created.push(...writes.filter(({ type }) => type === "create").map(({ path }) => path));
         return send();
@@ -53,6 +54,16 @@ async function open(...targetSettings: string[]) {
     vi.waitFor(async () => expect(await handover[request]()).toEqual(report), WAIT);
   return {
     source,
+    target,
+    /** Changes each client of the target. */
+    atTarget: (change: (client: WatchedClient) => void) => {
+      const { connect } = target;
+      target.connect = async () => {
+        const client = await connect();
+        change(client);
+        return client;
+      };
+    },
     team: east.admin,
     copy: west.admin,
     handover,
@@ -163,6 +174,29 @@ test("a former copy of another kind is replaced, and one of the same kind stays"
   expect(await copy.exists("/app/unused")).toMatchObject({ cversion: 0 });
 });
 
+test("a tenant replaces a former copy in which it lacks the DELETE permission", async () => {
+  const { team, copy, target, start, verified, kinds } = await open(NEVER_REAPS);
+  const { connect } = target;
+  target.connect = () => connect("tenant");
+  const readOnly = [{ ...openAcl[0]!, perms: Perms.read | Perms.admin }];
+  const paths = ["/app/a", "/app/a/b", "/app/a/b/c", "/app/a/b/c/d"];
+  for (const [client, mode] of [
+    [copy, {}],
+    [team, CONTAINER],
+  ] as const) {
+    for (const path of paths) await client.create(path, "", path === "/app/a/b" ? mode : {});
+    for (const path of paths) await client.setAcl(path, readOnly);
+  }
+  await copy.create("/app/a/b/c/former");
+  start();
+  await verified();
+  expect(await kinds()).toEqual({
+    ...{ "/a": "persistent", "/a/b": "container" },
+    ...{ "/a/b/c": "persistent", "/a/b/c/d": "persistent" },
+  });
+  for (const path of paths) expect((await copy.getAcl(path)).acl).toEqual(readOnly);
+});
+
 test("a copy's TTL starts no earlier than the original's, even if nothing else differs", async () => {
   const { team, copy, start, caughtUp, verified } = await open(NEVER_REAPS);
   await copy.create("/app/lease", "", withTtl(HOUR_MS));
@@ -181,6 +215,56 @@ test("a copy's TTL starts no earlier than the original's, even if nothing else d
   await renew();
   await vi.waitUntil(isRenewed, WAIT);
   await verified();
+});
+
+test("a renewal is not verified before its replay, even if the copy's version is ahead", async () => {
+  const { team, copy, handover, atTarget, start, caughtUp, verified } = await open(NEVER_REAPS);
+  for (const client of [copy, team]) await client.create("/app/lease", "", withTtl(HOUR_MS));
+  const renew = (client: WatchedClient) => client.setData("/app/lease", "");
+  for (let count = 0; count < 5; count++) await renew(copy);
+  let gate = Promise.resolve();
+  atTarget((client) => (client.intercept = (_, send) => gate.then(send)));
+  start();
+  await caughtUp();
+  const replay = Promise.withResolvers<undefined>();
+  gate = replay.promise;
+  const { mtimeMs } = (await copy.exists("/app/lease"))!;
+  await vi.waitUntil(() => clock.wallMs() > mtimeMs, WAIT);
+  const renewed = await renew(team);
+  const early = await handover.finish();
+  replay.resolve(undefined);
+  const detail = "At '/app/lease', its copy would expire first";
+  expect(early).toMatchObject({ state: "behind", detail });
+  await verified();
+  expect((await copy.exists("/app/lease"))!.mtimeMs).toBeGreaterThanOrEqual(renewed.mtimeMs);
+});
+
+test("a renewed copy is verified although the target's clock is behind", async () => {
+  const { team, copy, atTarget, start, caughtUp, verified } = await open(NEVER_REAPS);
+  atTarget((client) => {
+    const getData = client.getData.bind(client);
+    client.getData = async (...call) => {
+      const node = await getData(...call);
+      return { ...node, stat: { ...node.stat, mtimeMs: node.stat.mtimeMs - HOUR_MS } };
+    };
+  });
+  await team.create("/app/lease", "", withTtl(2 * HOUR_MS));
+  start();
+  await caughtUp();
+  const renewed = await team.setData("/app/lease", "");
+  await verified();
+  expect((await copy.exists("/app/lease"))!.mtimeMs).toBeGreaterThanOrEqual(renewed.mtimeMs);
+});
+
+test("another write that the target does not implement is not blamed on TTLs", async () => {
+  const { team, copy, atTarget, start, until } = await open();
+  await copy.create("/app/plain", "former");
+  await team.create("/app/plain", "latest");
+  const error = ZkError.withCode("unimplemented", "write");
+  atTarget((client) => (client.intercept = () => Promise.reject(error)));
+  start();
+  const detail = `Cannot copy '/app/plain': ${error.message}`;
+  await until("report", { state: "behind", detail, isBlocked: true });
 });
 
 test("a target without TTL znodes blocks the move with the cause", async () => {
