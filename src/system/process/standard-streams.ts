@@ -35,11 +35,17 @@ export class StandardStreams {
     return [error, error.cause].some((each) => errnoOf(each) === errnoOf(this.#error));
   }
 
-  /** Resolves when the system has taken all output, or has refused it. */
+  /** Resolves when the system has taken or refused all output, also what is written meanwhile. */
   async flush(): Promise<void> {
-    const waiting = this.#streams.filter(({ writableLength }) => writableLength > 0);
-    await Promise.all(waiting.map((stream) => new Promise((done) => stream.write("", done))));
-    // A stream reports its error a moment after the write.
-    await new Promise(setImmediate);
+    do {
+      const waiting = this.#streams.filter(hasBacklog);
+      await Promise.all(waiting.map((stream) => new Promise((done) => stream.write("", done))));
+      // A stream reports its error a moment after the write.
+      await new Promise(setImmediate);
+    } while (this.#streams.some(hasBacklog));
   }
+}
+
+function hasBacklog({ writable, writableLength }: Writable): boolean {
+  return writable && writableLength > 0;
 }

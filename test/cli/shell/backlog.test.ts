@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { PendingRuns } from "../../../src/cli/shell/pending-runs.ts";
 import { runCommand } from "../../../src/cli/shell/run-command.ts";
 import type { WatchEvent } from "../../../src/client/index.ts";
+import { StandardStreams } from "../../../src/system/process/standard-streams.ts";
 import { EventType } from "../../../src/wire/index.ts";
 import { notification, reply, statBytes } from "../../client/support/server-bytes.ts";
 import { bench } from "./support/shell-bench.ts";
@@ -47,6 +48,13 @@ async function startStalled(line: string) {
         transport.last.handlers.received(notification(EventType.nodeDataChanged, path));
       }
       await timers.settle();
+    },
+    /** Reads up to the write that `isLast` accepts, and stalls in it. */
+    async readUntil(isLast: () => boolean) {
+      for (let count = 0; count < 10_000 && !isLast(); count++) {
+        release();
+        await nextTurn();
+      }
     },
     async catchUp(error?: Error) {
       isStalled = false;
@@ -95,6 +103,19 @@ test("watch marks the gap also if it reaches its count there", async () => {
   expect(await run.done).toBe(0);
   await run.catchUp();
   expect(run.events.at(-1)).toMatchObject({ event: "watchSet", path: "/a" });
+});
+
+test("the exit waits for a reader that stalls again at the mark of the gap", async () => {
+  const run = await startStalled("watch --json -R --count 5000 /a");
+  await run.change(pathsTo(5000));
+  await run.done;
+  const streams = new StandardStreams(run.stdout, new Writable());
+  const unread = streams.flush().then(() => run.stdout.writableLength);
+  await run.readUntil(() => run.events.at(-1)?.event === "watchSet");
+  expect(run.events.at(-1)?.event).toBe("watchSet");
+  await nextTurn();
+  await run.catchUp();
+  expect(await unread).toBe(0);
 });
 
 describe("PendingRuns", () => {
