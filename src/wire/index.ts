@@ -22,7 +22,7 @@ export {
   type Ineligibility,
 } from "./hand-over-packet.ts";
 export { JuteReader } from "./jute-reader.ts";
-export { JuteWriter } from "./jute-writer.ts";
+export { JuteWriter, viewOf } from "./jute-writer.ts";
 export {
   KEEPER_READ_BYTES_MAX,
   PROBE_XID_MAX,

@@ -2,21 +2,26 @@
 import type { ChangeSet } from "../../client/index.ts";
 import { formatHex, isSameAcl, type Acl, type Change } from "../../wire/index.ts";
 import { formatFields, timeText } from "../shared/history/format-txn.ts";
-import { dataToJson, formatJsonData, formatJsonText } from "../shared/output/json-line.ts";
+import { dataToJson, formatJsonValue } from "../shared/output/json-line.ts";
 import type { Output } from "../shared/output/output.ts";
+import { TextBytes, encodeOnce } from "../shared/output/text-bytes.ts";
 
-const STARTS: Readonly<Record<Change["type"], string>> = {
-  create: '{"type":"create","path":',
-  setData: '{"type":"setData","path":',
-  setAcl: '{"type":"setAcl","path":',
-  delete: '{"type":"delete","path":',
+const STARTS: Readonly<Record<Change["type"], DataView>> = {
+  create: encodeOnce('{"type":"create","path":'),
+  setData: encodeOnce('{"type":"setData","path":'),
+  setAcl: encodeOnce('{"type":"setAcl","path":'),
+  delete: encodeOnce('{"type":"delete","path":'),
 };
-const END = '],"isSnapshot":false,"hasHidden":false}\n';
-const END_WITH_HIDDEN = '],"isSnapshot":false,"hasHidden":true}\n';
+const ZXID = encodeOnce('{"zxid":');
+const DATA = encodeOnce(',"data":');
+const VERSION = encodeOnce(',"version":');
+const OWNER = encodeOnce(',"ephemeralOwner":');
+const END = encodeOnce('],"isSnapshot":false,"hasHidden":false}\n');
+const END_WITH_HIDDEN = encodeOnce('],"isSnapshot":false,"hasHidden":true}\n');
 
 /** Consecutive transactions often share these parts. */
-let lastStamp = { history: null as string | null, timeMs: NaN, json: "" };
-let lastAcl = { acl: [] as readonly Acl[], json: ',"acl":[]' };
+let lastStamp = { history: null as string | null, timeMs: NaN, json: encodeOnce("") };
+let lastAcl = { acl: [] as readonly Acl[], json: encodeOnce(',"acl":[]') };
 
 /** Prints a snapshot of any size, at the reader's pace. */
 export function printSnapshot(
@@ -26,60 +31,67 @@ export function printSnapshot(
 ): Promise<void> {
   const { zxid, history, isSnapshot, hasHidden } = set;
   const head = { zxid, history, time: null, isSnapshot, hasHidden, changes: [] };
-  return output.longResult(head, nodes.map(changeToJson), toText(set, nodes));
+  const item = new TextBytes();
+  const items = nodes.map((change) => {
+    appendChange(item, change);
+    return item.take().toString();
+  });
+  return output.longResult(head, items, toText(set, nodes));
 }
 
 export function printTransaction(set: ChangeSet, output: Output): void {
-  output.streamResult(
-    output.isJson ? toJson(set) : `${[...toText(set, set.changes)].join("\n")}\n`,
-  );
+  output.streamResult((out) => {
+    if (output.isJson) appendJson(out, set);
+    else out.text(`${[...toText(set, set.changes)].join("\n")}\n`);
+  });
 }
 
-/**
- * Written by hand: `formatJsonLine` would cost several times as much as reading the feed. Most of
- * the remaining cost is per piece that is joined, so the pieces are few and long.
- */
-function toJson({ zxid, history, timeMs, changes, hasHidden }: ChangeSet): string {
-  let json = `{"zxid":"${formatHex(zxid)}${stampToJson(history, timeMs)}`;
+/** Written by hand: `formatJsonLine` would cost several times as much as reading the feed. */
+function appendJson(out: TextBytes, set: ChangeSet): void {
+  out.encoded(ZXID);
+  out.jsonText(formatHex(set.zxid));
+  out.encoded(stampOf(set));
   let separator = "";
-  for (const change of changes) {
-    json += separator + changeToJson(change);
+  for (const change of set.changes) {
+    out.text(separator);
+    appendChange(out, change);
     separator = ",";
   }
-  return json + (hasHidden ? END_WITH_HIDDEN : END);
+  out.encoded(set.hasHidden ? END_WITH_HIDDEN : END);
 }
 
 /** Returns all between the zxid and the first change. */
-function stampToJson(history: string | null, timeMs: number): string {
+function stampOf({ history, timeMs }: ChangeSet): DataView {
   if (timeMs !== lastStamp.timeMs || history !== lastStamp.history) {
     const time = timeMs === 0 ? "null" : `"${timeText(timeMs)}"`;
-    // Unlike a template, `join` returns one piece.
-    const json = ['","history":', formatJsonText(history), ',"time":', time, ',"changes":['].join(
-      "",
-    );
+    const json = encodeOnce(`,"history":${formatJsonValue(history)},"time":${time},"changes":[`);
     lastStamp = { history, timeMs, json };
   }
   return lastStamp.json;
 }
 
-function changeToJson(change: Change): string {
-  let json = STARTS[change.type] + formatJsonText(change.path);
-  if ("data" in change)
-    json += `,"data":${formatJsonData(change.data)},"version":${change.version}`;
-  if ("acl" in change) json += aclFieldToJson(change.acl);
-  if (change.type === "create") json += `,"ephemeralOwner":"${formatHex(change.ephemeralOwner)}"`;
-  return `${json}}`;
+function appendChange(out: TextBytes, change: Change): void {
+  out.encoded(STARTS[change.type]);
+  out.jsonText(change.path);
+  if ("data" in change) {
+    out.encoded(DATA);
+    out.jsonData(change.data);
+    out.encoded(VERSION);
+    out.text(String(change.version));
+  }
+  if ("acl" in change) out.encoded(aclFieldOf(change.acl));
+  if (change.type === "create") {
+    out.encoded(OWNER);
+    out.jsonText(formatHex(change.ephemeralOwner));
+  }
+  out.text("}");
 }
 
-function aclFieldToJson(acl: readonly Acl[]): string {
+function aclFieldOf(acl: readonly Acl[]): DataView {
   if (!isSameAcl(acl, lastAcl.acl, { ordered: true })) {
-    lastAcl = { acl, json: [',"acl":[', acl.map(aclToJson).join(","), "]"].join("") };
+    lastAcl = { acl, json: encodeOnce(`,"acl":${formatJsonValue(acl)}`) };
   }
   return lastAcl.json;
-}
-
-function aclToJson({ perms, id: { scheme, id } }: Acl): string {
-  return `{"perms":${perms},"id":{"scheme":${formatJsonText(scheme)},"id":${formatJsonText(id)}}}`;
 }
 
 function* toText(set: ChangeSet, changes: Iterable<Change>): Generator<string> {

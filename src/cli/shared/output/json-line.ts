@@ -7,26 +7,14 @@ import { isUtf8 } from "node:buffer";
 import { escapeJson } from "../../../base/index.ts";
 import { formatHex } from "../../../wire/index.ts";
 
-/** Matches printable ASCII without quotes and backslashes, which JSON takes as it is. */
-const PLAIN = /^[ !#-[\]-~]*$/u;
-
 /** Returns the JSON of `result`, without a line end. Control and hidden characters are escaped. */
 export function formatJsonLine(result: unknown): string {
   return escapeJson(JSON.stringify(result, replace));
 }
 
-/** Gives the same as `formatJsonLine`, but several times faster for ordinary text. */
-export function formatJsonText(text: string | null): string {
-  return text !== null && PLAIN.test(text) ? `"${text}"` : escapeJson(JSON.stringify(text));
-}
-
-/** Gives the same as `formatJsonLine`, for bulk data. */
-export function formatJsonData(data: Buffer | null): string {
-  if (data === null) return "null";
-  const text = data.latin1Slice(0, data.length);
-  if (PLAIN.test(text)) return `{"text":"${text}"}`;
-  const json = dataToJson(data);
-  return "text" in json ? `{"text":${formatJsonText(json.text)}}` : `{"base64":"${json.base64}"}`;
+/** Gives the same several times faster, for a value without bigints and buffers. */
+export function formatJsonValue(value: object | string | null): string {
+  return escapeJson(JSON.stringify(value));
 }
 
 /** Yields the line in pieces, with its end. The JSON `items` fill the last empty list of `head`. */

@@ -10,6 +10,7 @@ import { hideSecrets, markHidden, type ContextFlags, withContext } from "../../.
 import type { CommandDeps, Screen } from "./command-deps.ts";
 import { formatJsonLine, jsonLinePieces } from "./json-line.ts";
 import { Progress } from "./progress.ts";
+import { TextBytes } from "./text-bytes.ts";
 
 export interface OutputFlags {
   readonly json?: boolean;
@@ -53,7 +54,7 @@ export class Output {
   readonly #stderr: Screen;
   readonly #flags: ContextFlags;
   /** Results that are not written yet. It is empty whenever the process waits. */
-  #block = "";
+  readonly #block = new TextBytes();
 
   constructor(
     { json = false, color = "auto", ...flags }: OutputFlags & ContextFlags,
@@ -73,20 +74,20 @@ export class Output {
   result<Result extends object>(result: Result, toText: TextPrinter<Result>): void {
     const lines = this.isJson ? [formatJsonLine(result)] : toText(result, this.paint);
     this.progress.end();
-    if (lines.length > 0) this.#block += `${lines.join("\n")}\n`;
+    if (lines.length > 0) this.#block.text(`${lines.join("\n")}\n`);
     this.#writeBlock();
   }
 
   /**
-   * Prints the formatted lines of one result in a stream of many. Results that are ready together
+   * Prints the lines that `append` adds, as one result in a stream of many. Results that are ready together
    * share a write, which happens before the process waits for anything.
    */
-  streamResult(lines: string): void {
-    if (this.#block === "") {
+  streamResult(append: (out: TextBytes) => void): void {
+    if (this.#block.length === 0) {
       this.progress.end();
       process.nextTick(() => this.#writeBlock());
     }
-    this.#block += lines;
+    append(this.#block);
     if (this.#block.length >= BLOCK_LENGTH) this.#writeBlock();
   }
 
@@ -95,7 +96,7 @@ export class Output {
     const pieces = this.isJson ? jsonLinePieces(head, items) : lines.map((line) => `${line}\n`);
     this.progress.end();
     for (const piece of pieces) {
-      this.#block += piece;
+      this.#block.text(piece);
       if (this.#block.length < BLOCK_LENGTH) continue;
       this.#writeBlock();
       // Writes to a file never wait, but timers and signals need their turn.
@@ -123,13 +124,11 @@ export class Output {
   }
 
   #writeBlock(): void {
-    const block = this.#block;
-    this.#block = "";
-    if (block !== "") write(this.#stdout, block);
+    if (this.#block.length > 0) write(this.#stdout, this.#block.take());
   }
 }
 
 /** Any line may have the name of a node, so no hidden character reaches a terminal. */
-function write(screen: Screen, text: string): void {
-  screen.write(screen.isTTY === true ? markHidden(text) : text);
+function write(screen: Screen, text: string | Buffer): void {
+  screen.write(screen.isTTY === true ? markHidden(text.toString()) : text);
 }
