@@ -18,14 +18,12 @@ import {
   onRelayedSignal,
   behaveAsServer,
   checkArguments,
-  controlPauses,
   endBySignal,
   findInheritedDescriptors,
   hideExperimentalWarnings,
   onStopSignal,
   releaseStreams,
   StandardStreams,
-  tuneEngine,
 } from "../system/process/index.ts";
 import type { ClosableLogger, LoggerOptions } from "../system/process/index.ts";
 import type { SharedPipes } from "../system/process/share-pipes.ts";
@@ -81,8 +79,9 @@ async function main(pipes: SharedPipes): Promise<void> {
     quickstartFile,
     readConsolePage: async () => (await import("../console/read-page.ts")).readConsolePage(),
     startServer: async (options) => {
+      // Loaded only here to save time and memory, because most commands run no server.
+      const { controlPauses, tuneEngine } = await import("../system/process/tune-engine.ts");
       tuneEngine();
-      // Loaded only here to save memory, because commands such as the operator run no server.
       const { startServer } = await import("../server/index.ts");
       const server = await startServer({ ...options, clock: serverClock });
       controlPauses(() => server.isShared());

@@ -1,4 +1,4 @@
-/** Public API of `system/process/`: the signals, streams, log and engine of this process. */
+/** Public API of `system/process/`: the signals, streams and log of this process. */
 export { checkArguments, checkVariables } from "./check-encoding.ts";
 export { endBySignal } from "./end-by-signal.ts";
 export { findInheritedDescriptors } from "./inherited-descriptors.ts";
@@ -6,5 +6,4 @@ export { onRelayedSignal } from "./relayed-signals.ts";
 export { releaseStreams } from "./release-streams.ts";
 export { behaveAsServer, hideExperimentalWarnings, onStopSignal } from "./server-process.ts";
 export { StandardStreams } from "./standard-streams.ts";
-export { controlPauses, tuneEngine } from "./tune-engine.ts";
 export type { ClosableLogger, LoggerOptions } from "./winston-logger.ts";
