@@ -139,3 +139,18 @@ test("a single transaction is written before the process waits, and before a rem
   output.remark("The connection is lost");
   expect(writes.slice(1)).toEqual([expect.stringContaining('"0x2"'), "The connection is lost\n"]);
 });
+
+test("a single result follows the waiting transactions, as text that holds no pool", () => {
+  const chunks: unknown[] = [];
+  const stdout = new Writable({
+    decodeStrings: false,
+    write(chunk, _encoding, done) {
+      chunks.push(chunk);
+      done();
+    },
+  });
+  const output = new Output({ json: true }, commandDeps({ stdout }));
+  printTransaction(deletion(1), output);
+  output.result({ done: true }, () => []);
+  expect(chunks).toEqual([expect.any(Buffer), '{"done":true}\n']);
+});

@@ -74,13 +74,14 @@ export class Output {
   result<Result extends object>(result: Result, toText: TextPrinter<Result>): void {
     const lines = this.isJson ? [formatJsonLine(result)] : toText(result, this.paint);
     this.progress.end();
-    if (lines.length > 0) this.#block.text(`${lines.join("\n")}\n`);
     this.#writeBlock();
+    // As a short buffer, it would keep a whole pool in memory while it waits for the reader.
+    if (lines.length > 0) write(this.#stdout, `${lines.join("\n")}\n`);
   }
 
   /**
-   * Prints the lines that `append` adds, as one result in a stream of many. Results that are ready together
-   * share a write, which happens before the process waits for anything.
+   * Prints the lines that `append` adds, as one result in a stream of many. Results that are ready
+   * together share a write, which happens before the process waits for anything.
    */
   streamResult(append: (out: TextBytes) => void): void {
     if (this.#block.length === 0) {
