@@ -2,7 +2,8 @@
  * The machine's file system, as the storage uses it. It calls Node's callback functions instead of
  * `FileHandle`, so that an operation of the log costs one promise and one trip to a thread. On
  * Linux `create-synced` uses O_DSYNC, which combines a write and an fdatasync in one trip.
- * Elsewhere O_DSYNC is not used, because its guarantees differ.
+ * Elsewhere O_DSYNC is not used, because its guarantees differ. O_DIRECT would save allocating
+ * pages, but feeds and learners read the open log through the page cache, and the two must not mix.
  */
 import fs from "node:fs";
 import {
