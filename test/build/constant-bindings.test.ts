@@ -10,7 +10,10 @@ test("a part keeps its exports, hoisted functions and inner variables", async ()
     function first() { return 1; }
     var Counter = class { next() { return sep + ++count; } };
     export { Counter as n, first as t, first as default };`;
-  const part = await import(urlOf(withConstantBindings("a.js", code, new Set())));
+  const part = (await import(urlOf(withConstantBindings("a.js", code, new Set())))) as {
+    n: new () => { next(): string };
+    t(): number;
+  };
   expect(Object.keys(part).sort()).toEqual(["default", "n", "t"]);
   expect([new part.n().next(), new part.n().next(), part.t()]).toEqual(["/2", "/3", 1]);
   expect(part.n.name).toBe("Counter");

@@ -5,6 +5,7 @@ import {
   reconfigure,
   startListing,
   whenWaiting,
+  writeListing,
 } from "../support/ensemble/reconfiguration.ts";
 import { eventually } from "../support/eventually.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
@@ -38,8 +39,8 @@ await describeWithPeers("A ZooKeeper follower", [installApacheZooKeeper], () => 
     onTestFinished(() => group.dispose());
     for (const id of [1, 2]) await startListing(group, id, [1, 2, 3]);
     const leader = await group.whenLed([1, 2]);
-    await startListing(group, 3, [1, 2, 3], {}, "apache");
-    await group.whenServing(3);
+    await writeListing(group, 3, [1, 2, 3]);
+    await group.start("apache", 3);
     const [admin, writer] = [await group.client(3), await group.client(3)];
     await startListing(group, 4, [1, 2, 3, 4], { 4: "observer" });
     await whenWaiting(group, 4, [leader]);

@@ -10,7 +10,7 @@ import { ENSEMBLE, FIELD_MANAGER } from "../objects/resources.ts";
 import { parseJson } from "../objects/secrets.ts";
 import { COPIES, type Records } from "./member-secret.ts";
 
-export const COPIES_ANNOTATION = "ensemble.dev/tenant-copies";
+const COPIES_ANNOTATION = "ensemble.dev/tenant-copies";
 
 const ANNOTATED = v.object({ format: v.literal(1), copies: COPIES });
 

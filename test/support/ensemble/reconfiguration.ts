@@ -7,7 +7,7 @@ import type { EnsembleConfig, MembershipChange } from "../../../src/client/index
 import type { ServerRole } from "../../../src/wire/index.ts";
 import { eventually } from "../eventually.ts";
 import { formatZooCfg, type ZooCfg } from "./member-layout.ts";
-import type { Program, ProgramOptions } from "./programs.ts";
+import type { ProgramOptions } from "./programs.ts";
 import { TestEnsemble, type LogRecord } from "./test-ensemble.ts";
 
 const RECONFIGURABLE: ZooCfg = {
@@ -32,19 +32,28 @@ export function layOutReconfigurable(
   return TestEnsemble.layOut(count, { ...RECONFIGURABLE, ...config }, { ...programs });
 }
 
-/** Starts a server with a new configuration file that lists `ids`, and returns at once. */
-export async function startListing(
+/** Gives a server a new configuration file that lists `ids`. */
+export async function writeListing(
   ensemble: TestEnsemble,
   id: number,
   ids: readonly number[],
   roles: Record<number, ServerRole> = {},
-  program: Program = ensemble.programOf(id),
 ): Promise<void> {
   const { dataFolder, zooCfgPath } = ensemble.member(id);
   const lines = ids.map((listed) => `${ensemble.serverLine(listed, roles[listed])}\n`);
   const settings = formatZooCfg({ ...ensemble.config, dataDir: dataFolder });
   await writeFile(zooCfgPath, settings + lines.join(""));
-  await ensemble.startServer(id, { program });
+}
+
+/** Starts a server with such a file, and returns at once. */
+export async function startListing(
+  ensemble: TestEnsemble,
+  id: number,
+  ids: readonly number[],
+  roles: Record<number, ServerRole> = {},
+): Promise<void> {
+  await writeListing(ensemble, id, ids, roles);
+  await ensemble.startServer(id);
 }
 
 /** Waits until one of the members `ids` has told its log that server `id` asks to learn. */
