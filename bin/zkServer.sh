@@ -30,13 +30,28 @@ printf -v setup 'cd %q; ZOOBINDIR=%q; ZOOCFGDIR=%q; set -- %q %q' \
 given_names=$(compgen -e)
 for name in $given_names; do printf -v "given_value_$name" %s "${!name}"; done
 
+ensemble_report_exit() {
+  echo "error: $ensemble_script exits with status $?, so ${0##*/} has done nothing." \
+    "Correct what makes it exit" >&2
+  exit 1
+}
 for script in zookeeper-env.sh java.env; do
-  [[ ! -f $ZOOCFGDIR/$script ]] || . "$ZOOCFGDIR/$script"
+  ensemble_script=$ZOOCFGDIR/$script
+  trap ensemble_report_exit EXIT
+  [[ ! -f $ensemble_script ]] || . "$ensemble_script"
 done
+trap - EXIT
 set +aeu
 unset IFS
 
-[[ ${0##*/} != zkCli.sh ]] || export CLIENT_JVMFLAGS JVMFLAGS
+if [[ ${0##*/} == zkCli.sh ]]; then
+  # Bash does not export an array, of which ZooKeeper's script takes the first element.
+  for name in CLIENT_JVMFLAGS JVMFLAGS; do
+    ensemble_flags=${!name}
+    unset "$name"
+    export "$name=$ensemble_flags"
+  done
+fi
 
 undo=
 for name in $(compgen -e) $given_names; do
@@ -44,7 +59,7 @@ for name in $(compgen -e) $given_names; do
   if [[ -z ${!given+set} ]]; then
     undo+="unset $name; "
   elif [[ ${!name+set}${!name} != "set${!given}" || $name == ZOO_LOG_DIR ]]; then
-    # 'start' hides ZOO_LOG_DIR from its server.
+    # 'start' and 'check' hide ZOO_LOG_DIR from the server.
     printf -v undo '%sexport %s=%q; ' "$undo" "$name" "${!given}"
   fi
 done
@@ -63,7 +78,10 @@ case ${1-} in
     exec "${ensemble[@]}" zk-server ${ZOOPIDFILE:+--pid-file "$ZOOPIDFILE"} \
       ${ZOO_LOG_DIR:+--log-dir "$ZOO_LOG_DIR"} -- "$1" "$file"
     ;;
-  check) exec "${ensemble[@]}" server --check -- "$file" ;;
+  check)
+    unset ZOO_LOG_DIR
+    exec "${ensemble[@]}" server --check -- "$file"
+    ;;
   version) exec "${ensemble[@]}" version ;;
   *)
     echo "Usage: $0 [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|check}" >&2

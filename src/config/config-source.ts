@@ -8,6 +8,8 @@ export interface UnappliedProperty extends Property {
   readonly why?: string;
   /** Whether ZooKeeper's launcher would have read it. @default false */
   readonly isMeant?: boolean;
+  /** Whether only a shell knows the whole value, which is then empty. @default false */
+  readonly isComputed?: boolean;
 }
 
 export interface ConfigSource {

@@ -23,7 +23,7 @@ import type { ReadTextFile } from "./read-text-file.ts";
 import { readAuthSettings } from "./security/auth-settings.ts";
 import { readDiskEncryption } from "./security/disk-encryption.ts";
 import { readAdminHttps } from "./security/https-settings.ts";
-import { refuseJavaSecurity } from "./security/java-security.ts";
+import { refuseJavaSecurity, warnOfMissingSecurityFile } from "./security/java-security.ts";
 import { SASL_GUESTS_KEY, readQuorumSasl } from "./security/quorum-sasl-settings.ts";
 import { readGuests, readQuorumTls } from "./security/quorum-tls-settings.ts";
 import { withTenantRules } from "./security/tenancy-rules.ts";
@@ -103,6 +103,7 @@ function readServerConfig(
   const tls = readTlsSettings(values);
   const live = readLiveSettings(values, times.tickTimeMs, { quorumTls, saslGuests });
   const auth = readAuthSettings(values, readFile, warnings, { hasTls: tls !== null, ownHost });
+  warnings.push(...warnOfMissingSecurityFile(source, values, readFile));
   warnOfUnusedFlags(flags, values, warnings);
   return {
     /** The file that this was read from, as the user named it. */

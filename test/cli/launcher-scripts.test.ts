@@ -1,10 +1,11 @@
 /** What a server finds at its start and at a reload, when `zkServer.sh` has started it. */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { launchedLoader } from "../../src/cli/server/load-launched.ts";
 import { runLauncherScripts } from "../../src/cli/server/run-launcher-scripts.ts";
 import { ConfigError, readLaunch } from "../../src/config/index.ts";
+import { runCommand } from "../support/processes/run-command.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { RECORDER, recordLaunch, writeFiles } from "../support/zk-server-script.ts";
 
@@ -120,6 +121,7 @@ test("a reload fails if a script exits, hangs or cannot be read", async () => {
 
 const LOGIN = "-Dzookeeper.sessionRequireClientSASLAuth=true";
 const SECRET = "-Dzookeeper.ssl.keyStore.password=sesame";
+const LOOP = 'while read -r line; do SERVER_JVMFLAGS+=" $line"; done';
 
 /** Loads as `ensemble server` and its `--check` do, which only parse the scripts. */
 async function parseScripts(home: string) {
@@ -157,6 +159,14 @@ test.each([
   ["[ -d / ] && . @HOME/wrong.sh", "wrong.sh:1: expected a command or file"],
   ["f() { JVMFLAGS=$(no-such-command); }; f; A=1", "java.env:1: expected a command or file"],
   ["export JVMFLAGS=$(</missing)", "java.env:1: expected a command or file"],
+  [`A=1\n${LOOP} </missing`, "java.env:2: expected a command or file"],
+  [`set -x\n${LOOP.replaceAll("; ", "\n")} </missing\nA=1`, "java.env:4: expected a command or"],
+  [`f() { :; }; f\n${LOOP} </missing\nA=1`, "java.env:2: expected a command or file"],
+  [`. /dev/null\n${LOOP} </missing\nA=1`, "java.env:2: expected a command or file"],
+  [`A=$(echo)\nif [ -d / ]; then\n${LOOP} </missing\nfi`, "expected a command or file"],
+  ["\n{ read -r JVMFLAGS; } </missing\nA=1", "java.env:2: expected a command or file"],
+  [`SERVER_JVMFLAGS=(-Xmx1g ${LOGIN})`, "java.env: SERVER_JVMFLAGS: expected one string of flags"],
+  ["JVMFLAGS=-Xmx1g; JVMFLAGS+=(@/flags)", "java.env: JVMFLAGS: expected one string of flags"],
   ["JVMFLAGS=${a b}", "java.env:1: expected valid shell syntax"],
   ["set -u; JVMFLAGS=$NOT_SET", "java.env:1: expected a variable that is set"],
 ])("a reload names the cause in %j", async (script, error) => {
@@ -172,6 +182,39 @@ test("the action 'check' runs the scripts as 'start' does", async () => {
   expect(args).toEqual(["server", "--check", "--", file]);
   const { readConfig } = await launchedLoader(file, { env, isCheck: true });
   expect(readConfig).toThrow("java.env:2: expected a command or file");
+});
+
+test("the action 'check' does not call ZOO_LOG_DIR ineffective", async () => {
+  const { home } = await launch({ "conf/java.env": `JVMFLAGS=${user("$ZOO_LOG_DIR")}` });
+  const file = join(home, "etc/zoo.cfg");
+  const { env } = await recordLaunch(home, ["check", file], { env: { ZOO_LOG_DIR: "logs" } });
+  const { warnings, settings } = (await launchedLoader(file, { env, isCheck: true })).readConfig();
+  expect(warnings.map(({ message }) => message).join()).not.toContain("ZOO_LOG_DIR");
+  expect(settings.get("superUser")).toBe("logs");
+});
+
+test.each([
+  ["exit 0", 0],
+  ["[ -f /missing ] || exit 3", 3],
+  ["set -e; false", 1],
+])("the launcher says that %j has ended it, and fails", async (script, status) => {
+  const { home } = await launch({ "conf/zookeeper-env.sh": "(exit 1); return" });
+  writeFiles(home, { "conf/java.env": script });
+  symlinkSync("zkServer.sh", join(home, "bin/zkCli.sh"));
+  for (const line of ["zkServer.sh check", "zkServer.sh start", "zkServer.sh stop", "zkCli.sh"]) {
+    const [name = "", ...args] = line.split(" ");
+    const result = await runCommand(join(home, "bin", name), args, { allowFailure: true });
+    expect(result.exitCode).toBe(1);
+    expect(result.stderr).toContain(`java.env exits with status ${status}, so ${name} has done`);
+  }
+});
+
+test("zkCli.sh passes on the first element of an array", async () => {
+  const { home } = await launch({ "conf/java.env": "CLIENT_JVMFLAGS=(-Da=b -Xmx1g)" });
+  symlinkSync("zkServer.sh", join(home, "bin/zkCli.sh"));
+  await runCommand(join(home, "bin/zkCli.sh"), []);
+  const variables = readFileSync(join(home, "variables"), "utf8").split("\0");
+  expect(variables).toContain("CLIENT_JVMFLAGS=-Da=b");
 });
 
 test("a descriptor that a script has included is not opened in the server", async () => {
@@ -210,7 +253,7 @@ test.each([
   ". <(./fails.sh)",
 ])("a failed command that computes flags stops a start and a reload: %j", async (text) => {
   const { loader, reload } = await launch({ ...HELPERS, "conf/java.env": `A=1\n${text}` });
-  const error = /^\S+(?:java\.env|more\.sh):2: expected the command that computes flags to/u;
+  const error = /^\S+(?:java\.env|more\.sh):2: expected the command .* correct it\. .*login/u;
   expect(loader.readConfig).toThrow(error);
   await expect(reload).rejects.toThrow(error);
 });
@@ -225,6 +268,14 @@ test.each([
   'JVMFLAGS="$(grep -v "^#" flags) -Dhost=$(./fails.sh)"',
   "F=flags; A=$(cat $F.a); JVMFLAGS=$(cat $F | tail -n 1); B=$(cat $F.b)",
   "CLIENT_JVMFLAGS=$(cat /missing)",
+  "JVMFLAGS+=(-Xmx1g -Dzookeeper.snapCount=7)",
+  `JVMFLAGS=(-Xmx1g ${user("me")}); JVMFLAGS="\${JVMFLAGS[*]}"`,
+  `MORE=(-Xmx1g ${user("me")}); JVMFLAGS="\${MORE[@]}"`,
+  `${LOOP} < <(tail -n 1 flags)`,
+  `${LOOP} </missing || true\nfalse`,
+  `${LOOP} 2>/dev/null </missing`,
+  `[ -f /missing ] && ${LOOP} </missing`,
+  "f() { false; :; }\nif no-such-command; then :; fi; A=1\nf",
   "A=$(cat /missing); [ -f @HOME/conf ] && . @HOME/conf",
   'MORE=$(cat /missing); MORE=-Xmx1g; JVMFLAGS+=" $MORE"',
   'JVMFLAGS+=" $(cat /missing || true)"',

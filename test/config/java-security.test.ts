@@ -83,7 +83,30 @@ test("the service's own flag overrides a script's computed one", () => {
   expect(() => load("plain", SECURITY, "include=/more", script)).toThrow("/security:1");
 });
 
-test("such a flag stops a server also under a condition or in quotes", () => {
+test.each([SECURITY, "-Dzookeeper.superUser=me", "-Dzookeeper.superUser="])(
+  "%s does not hide a later flag that computes more of the value",
+  (flag) => {
+    const withLine = (line: string) => load("plain", "", "", `JVMFLAGS=${flag}\n${line}`);
+    expect(() => withLine(`JVMFLAGS+=" ${flag}$X"`)).toThrow("expected a plain assignment");
+    expect(() => withLine(`JVMFLAGS+=" ${flag}$(a)"`)).toThrow("expected a plain assignment");
+    expect(withLine('[ -f /a ] && JVMFLAGS+=" -Xmx$X"').clientPort).toBe(2181);
+  },
+);
+
+test("a flag may be repeated under a condition", () => {
+  const script = `JVMFLAGS=${SECURITY}\n[ -f /a ] && JVMFLAGS="$JVMFLAGS ${SECURITY} -Xmx1g"`;
+  expect(load("plain", "", "", script).clientPort).toBe(2181);
+});
+
+test("a missing file of security properties is reported as missing", () => {
+  const told = (flag: string) => load("plain", flag).warnings.map(({ message }) => message);
+  expect(told(`${SECURITY}.absent`).filter((one) => one.includes("java.security"))).toEqual([
+    "JVMFLAGS: -Djava.security.properties: has no effect: its file does not exist",
+  ]);
+  expect(told(SECURITY).join()).not.toContain("does not exist");
+});
+
+test("a security flag stops a server also under a condition or in quotes", () => {
   const inScript = (flag: string) => load("plain", "", "", `[ -f /a ] && JVMFLAGS=${flag}`);
   expect(() => inScript(SECURITY)).toThrow("java.security.properties: expected a plain assignment");
   expect(inScript("-Djdk.tls.namedGroups=x25519").clientPort).toBe(2181);

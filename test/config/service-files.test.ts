@@ -35,6 +35,19 @@ describe.each([DEFAULTS, "/etc/zookeeper/conf/environment"])("%s", (file) => {
       expect(() => read({ [file]: text })).toThrow(`${file}:`);
     },
   );
+
+  test.each([
+    `JVMFLAGS="${USER}"\nJVMFLAGS="$JVMFLAGS -Xss1m"`,
+    `JVMFLAGS="${USER}"\nJVMFLAGS="-Xss1m \${JVMFLAGS}"`,
+    'JVMFLAGS="$(cat secure.flags)"',
+    "JVMFLAGS=`cat secure.flags`",
+    "JVMFLAGS=-Dzookeeper.superUser=$(whoami)",
+    "JVMFLAGS=-Dzookeeper.superUser=`whoami`",
+    "NAME=me\nJVMFLAGS=-Dzookeeper.superUser=$NAME",
+  ])("is refused at a line for systemd beside %j, which needs a shell", (text) => {
+    const files = { [file]: `GC_OPTS=-Xmx1g -Xms1g\n${text}` };
+    expect(() => read(files)).toThrow(`${file}:1: expected NAME="VALUE"`);
+  });
 });
 
 describe("A file that only root can read", () => {
@@ -69,7 +82,11 @@ describe("A file that only root can read", () => {
     const files = { [DEFAULTS]: ROOT_ONLY, "/etc/default/ensemble": ROOT_ONLY };
     expect(() => read(files, {}, true)).toThrow(`${DEFAULTS}: expected access`);
     const withUnit = { ...files, "/etc/systemd/system/ensemble.service": LINE };
-    expect(read(withUnit, {}, true).warnings).toHaveLength(2);
+    expect(read(withUnit, {}, true).warnings?.map(({ message }) => message)).toEqual(
+      ["/etc/default/ensemble", DEFAULTS].map(
+        (file) => `${file}: expected access: this file was not checked; repeat the check as root`,
+      ),
+    );
     expect(() => read(withUnit)).toThrow("expected access");
   });
 });

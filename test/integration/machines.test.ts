@@ -89,6 +89,25 @@ test("zkServer.sh keeps the flags of a java.env in another directory through a r
   expect(await run("--config", conf, "stop", member.zooCfgPath)).toMatch(/STOPPED$/u);
 });
 
+test("'reload' does not miss a JAAS file that only the server's shell can compute", async () => {
+  const { run, member, file } = await layOut();
+  const conf = dirname(member.zooCfgPath);
+  writeFiles(conf, {
+    "java.env": 'SERVER_JVMFLAGS="$(cat @HOME/flags)"',
+    flags: "-Djava.security.auth.login.config=@HOME/jaas",
+    jaas: 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a="b"; };',
+  });
+  const provider = "org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
+  appendFileSync(member.zooCfgPath, `\nauthProvider.1=${provider}\n`);
+  const reload = () => runCommand(join(dirname(file), "ensemble"), ["reload", member.zooCfgPath]);
+  expect(await run("start")).toMatch(/STARTED$/u);
+  expect((await reload()).stderr).not.toMatch(/is not set|plain assignment/u);
+  writeFiles(conf, { flags: "" });
+  expect(await run("restart")).toMatch(/STARTED$/u);
+  expect((await reload()).stderr).toContain("login.config: is not set");
+  expect(await run("stop")).toMatch(/STOPPED$/u);
+});
+
 test("zkServer.sh prints serious warnings, and does not restart with a shell error", async () => {
   const { run, member, file, pidFile } = await layOut();
   const conf = dirname(member.zooCfgPath);

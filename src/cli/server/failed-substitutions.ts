@@ -39,8 +39,7 @@ _ensemble_report() {
 }`;
 
 /** Shell code that ends the watch in a subshell. */
-export const UNWATCH =
-  "trap - DEBUG EXIT RETURN; unset _ensemble_level _ensemble_opening _ensemble_script";
+export const UNWATCH = "trap - DEBUG EXIT RETURN; unset _ensemble_{command,level,opening,script}";
 
 /** For these, the status 1 is an answer. */
 const ASKS =

@@ -14,10 +14,13 @@ import { REPORT_FAILURES, UNTRANSLATED, findShellErrors } from "./shell-errors.t
 /** How long the scripts may take when a program starts. */
 export const SCRIPTS_AT_START_MS = 60_000;
 
-/** Prints each variable with a NUL after it, and then one more NUL. */
+/** Prints each variable with a NUL after it, an array also as `NAME[*]`, and then one more NUL. */
 const PRINT_VARIABLES = `(
   ${UNWATCH}; set +eu; unset IFS
-  for _name in $(compgen -v); do printf '%s=%s\\0' "$_name" "\${!_name}"; done
+  set -f
+  for _name in $(compgen -v; compgen -A arrayvar -S '[*]'); do
+    printf '%s=%s\\0' "$_name" "\${!_name}"
+  done
   printf '\\0'
 )`;
 

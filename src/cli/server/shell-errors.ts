@@ -9,12 +9,15 @@ import { UNGUARDED, WATCH_SUBSHELLS } from "./failed-substitutions.ts";
 /**
  * Shell code that reports each command that fails outside of a condition. It has its own copy of
  * standard error, because `$(function 2>&1)` would capture the report. `export A=$(<file)` has no
- * status that a guard could test. The last argument of `_ensemble_before` preserves `$_`.
+ * status that a guard could test. The last argument of `_ensemble_before` preserves `$_`. An empty
+ * line marks the start of another command.
  */
 export const REPORT_FAILURES = `exec 97>&2; set -ET
 ${WATCH_SUBSHELLS}
 _ensemble_unguarded() { echo "$1: line $2: ${UNGUARDED}" >&97; }
 _ensemble_before() {
+  [[ $BASH_COMMAND == "\${_ensemble_command-}" ]] || echo >&97
+  _ensemble_command=$BASH_COMMAND
   _ensemble_step "\${@:2:$# - 2}"
   case \${BASH_COMMAND%% *} in export | declare | local | readonly)
     [[ $BASH_COMMAND != *'$(<'* ]] || _ensemble_unguarded "\${BASH_SOURCE[1]-}" "$1"
@@ -49,12 +52,17 @@ const KINDS = [
 
 /** @param stderr - of a shell that has run `REPORT_FAILURES`, and then the scripts. */
 export function findShellErrors(stderr: string): ConfigError[] {
-  return stderr.split("\n").flatMap((message) => {
+  const messages = stderr.split("\n").filter((message) => !message.startsWith("+"));
+  return messages.flatMap((message, index) => {
     const [, file = "", line = "", text = ""] = MESSAGE.exec(message) ?? [];
     const kind = KINDS.find(({ pattern }) => pattern.test(text));
     if (kind === undefined) return [];
-    const isGuarded =
-      kind.mayBeGuarded === true && !stderr.includes(`${file}: line ${line}: ${UNGUARDED}`);
+    // Bash reports a failed redirection of a loop or a group with the line of an earlier command.
+    const next = messages[index + 1] ?? "";
+    const isReported =
+      stderr.includes(`${file}: line ${line}: ${UNGUARDED}`) ||
+      (next.startsWith(`${file}: line `) && next.endsWith(UNGUARDED));
+    const isGuarded = kind.mayBeGuarded === true && !isReported;
     return isGuarded ? [] : new ConfigError({ file, line: Number(line), expected: kind.expected });
   });
 }

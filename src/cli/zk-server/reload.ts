@@ -97,8 +97,13 @@ async function reportTenants(
 
 function listWarnings({ warnings }: ServerConfig, report: ServerReport): string[] {
   // Before a restart, all warnings matter: they say what it would do.
-  const own = report.awaitingRestart.length === 0 ? seriousWarnings(warnings) : warnings;
-  // The server may have flags that this process cannot see.
+  const found = report.awaitingRestart.length === 0 ? seriousWarnings(warnings) : warnings;
+  // The server may have flags that this process cannot see, so it decides what has no effect.
+  const own = found.filter((warning) => {
+    const isAboutLaunch = warning.key === null && warning.code === "no_effect";
+    const ignored = describeIgnored([warning]);
+    return !isAboutLaunch && ignored.every((one) => report.ignoredSettings.includes(one));
+  });
   const unseen = report.ignoredSettings.filter((one) => !describeIgnored(own).includes(one));
   return [...own.map(({ message }) => message), ...unseen];
 }

@@ -68,7 +68,8 @@ export function findLostFlags(
   }
   const indexes = new Set(lost.map((text) => Number(HOLE.exec(text)?.[1])));
   const expected =
-    "the command that computes flags to succeed; if it may fail, add 2>/dev/null to it";
+    "the command that computes flags to succeed; correct it. " +
+    "Silencing it with 2>/dev/null drops its flags, even a required login";
   return places
     .filter((_, index) => indexes.has(index))
     .map((place) => new ConfigError({ ...place, expected }));

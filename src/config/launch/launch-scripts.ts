@@ -4,7 +4,7 @@ import { ConfigError } from "../config-error.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
 import { mayProtect } from "../syntax/find-setting.ts";
 import { findLostFlags, type FailedSubstitution, type FlagUse } from "./failed-commands.ts";
-import { SERVER_VARIABLES, isOfJava, type Variables } from "./launch-variables.ts";
+import { SERVER_VARIABLES, flagFileOf, isOfJava, type Variables } from "./launch-variables.ts";
 import { findCarriageReturn } from "./script-mistakes.ts";
 import { ShellVariables } from "./shell-variables.ts";
 import { hasOnlyAssignments, parseUnitVariables } from "./unit-variables.ts";
@@ -23,7 +23,7 @@ export interface ScriptEffects extends Pick<
   readonly whySkipped?: string;
 }
 
-/** The result of `ENV_SCRIPTS` in the shell of `zkServer.sh`. */
+/** The result of `ENV_SCRIPTS` in the shell of `zkServer.sh`. `NAME[*]` holds a whole array. */
 export interface LauncherResult extends Pick<ScriptEffects, "assigned" | "errors"> {
   /** The variables before the scripts. */
   readonly given: Variables;
@@ -70,7 +70,10 @@ export function readScripts(
   return isSame ? [beside] : [beside, follow(resolve(named), [])];
 }
 
-/** A file for a shell or for systemd means what it does to systemd, if only that accepts it. */
+/**
+ * A file for a shell or for systemd means what it does to systemd, if only that accepts it and no
+ * value relies on a shell.
+ */
 function asScript(file: string, text: string): string {
   const trial = new ShellVariables(
     () => undefined,
@@ -78,9 +81,18 @@ function asScript(file: string, text: string): string {
   );
   trial.follow(file);
   if (trial.errors.length === 0 || !hasOnlyAssignments(text)) return text;
-  return Object.entries(parseUnitVariables(text))
+  const variables = parseUnitVariables(text);
+  if (reliesOnShell(variables)) return text;
+  return Object.entries(variables)
     .map(([name, value]) => `${name}="${value.replaceAll(/["$\\`]/gu, "\\$&")}"`)
     .join("\n");
+}
+
+/** A `$` inside a word may be part of a password, unless it names one of the `variables`. */
+function reliesOnShell(variables: Readonly<Record<string, string>>): boolean {
+  const names = Object.keys(variables).join("|");
+  const expansion = new RegExp(String.raw`(?:^|\s)[$\x60]|\$[({]|\$(?:${names})\b|=\x60`, "u");
+  return Object.values(variables).some((value) => expansion.test(value));
 }
 
 /** Returns the errors by which a run of the launcher's scripts may have lost flags. */
@@ -98,6 +110,7 @@ export function findLauncherErrors(
     ...launcher.errors,
     ...findLostFlags(launcher.failures, launcher, use, readFile),
     ...findCarriageReturnsInFlags(launcher, use),
+    ...findArraysOfFlags(launcher, use),
   ];
 }
 
@@ -119,5 +132,19 @@ function findCarriageReturnsInFlags({ assigned }: LauncherResult, use: FlagUse):
     const { value = "", file = "" } = assigned.get(key) ?? {};
     const expected = "flags without a carriage return, as from a file with CRLF line ends";
     return value.includes("\r") ? new ConfigError({ file, key, expected }) : [];
+  });
+}
+
+/** Finds the security flags after the first element of an array, which `$NAME` leaves out. */
+function findArraysOfFlags({ assigned }: LauncherResult, use: FlagUse): ConfigError[] {
+  const mayBeSecurity = (word: string): boolean =>
+    flagFileOf(word) !== undefined || use.isSecurity(/^-D([^=]*)/u.exec(word)?.[1] ?? "");
+  return use.variables.flatMap((key) => {
+    const wordsIn = (name: string): string[] => assigned.get(name)?.value.split(/\s+/u) ?? [];
+    const applied = wordsIn(key);
+    const lost = wordsIn(`${key}[*]`).filter((word) => !applied.includes(word));
+    const { file = "" } = assigned.get(`${key}[*]`) ?? {};
+    const expected = "one string of flags, because only the first element of an array applies";
+    return lost.some(mayBeSecurity) ? new ConfigError({ file, key, expected }) : [];
   });
 }

@@ -15,7 +15,7 @@ import { readScripts, type LauncherResult, type ScriptEffects } from "./launch-s
 import { JAVA_FIRST, JAVA_LAST, LAUNCHER_VARIABLES, SERVER_VARIABLES } from "./launch-variables.ts";
 import { withFlagFiles, wordsOfVariable, type Variables } from "./launch-variables.ts";
 import { environmentFilesOf, ownService, type ListFolder } from "./service-files.ts";
-import { UNKNOWN } from "./shell-variables.ts";
+import { GAP, UNKNOWN } from "./shell-variables.ts";
 import { findUnclearCommands, findUnclearFlags } from "./unclear-flags.ts";
 import { SERVICE, UNIT_VARIABLES_FILE, isOfUnit, parseUnitVariables } from "./unit-variables.ts";
 
@@ -33,6 +33,9 @@ export interface LaunchOptions {
 }
 
 const NEEDS_SHELL = "its value needs shell evaluation, which Ensemble does not perform";
+
+/** Text that starts with an unknown part other than white space. */
+const CONTINUES_UNKNOWN = new RegExp(`^(?!${UNKNOWN}*(?:${GAP}|$))${UNKNOWN}`, "u");
 
 /**
  * @param file - the server's configuration file.
@@ -121,9 +124,13 @@ function strictReader({ readFile = readTextFile }: LaunchOptions): ReadTextFile 
 
 /** Returns a reader that only warns of a file that it has never been able to read. */
 function tolerantReader(
-  { readFile = readTextFile, filesRead = new Set() }: LaunchOptions,
+  { readFile = readTextFile, filesRead = new Set(), isCheck = false }: LaunchOptions,
   warnings: ConfigWarning[],
 ): ReadTextFile {
+  // A check only tolerates the files that systemd reads as root.
+  const outcome = isCheck
+    ? "this file was not checked; repeat the check as root"
+    : "its flags have no effect";
   return (path) => {
     try {
       const text = readFile(path, "properties");
@@ -132,7 +139,7 @@ function tolerantReader(
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       if (filesRead.has(path)) throw error;
-      warnings.push(generalWarning("no_effect", `${error.message}: its flags have no effect`));
+      warnings.push(generalWarning("no_effect", `${error.message}: ${outcome}`));
       return null;
     }
   };
@@ -192,10 +199,12 @@ function findDoubtfulProperties(
 }
 
 /** Whether a script may give a security setting another value than this flag does. */
-function isContested({ word }: Word, doubtful: readonly Property[]): boolean {
+function isContested({ word }: Word, doubtful: readonly UnappliedProperty[]): boolean {
   return doubtful.some(
-    ({ key, value }) =>
-      word.startsWith(`-D${key}=`) && word !== `-D${key}=${value}` && mayProtect(key),
+    ({ key, value, isComputed = false }) =>
+      word.startsWith(`-D${key}=`) &&
+      (isComputed || word !== `-D${key}=${value}`) &&
+      mayProtect(key),
   );
 }
 
@@ -213,8 +222,9 @@ export function findStrayProperties(
 
 function findProperties(text: string, origin: string, why: string, isMeant: boolean) {
   return Array.from(text.matchAll(/-D([\w.-]+)(?:=([^\s\0"']*))?/gu), (match) => {
-    const [, key = "", value = ""] = match;
-    return { key, value, line: 0, origin, why, isMeant };
+    const [flag, key = "", start = ""] = match;
+    const isComputed = CONTINUES_UNKNOWN.test(text.slice(match.index + flag.length));
+    return { key, value: isComputed ? "" : start, line: 0, origin, why, isMeant, isComputed };
   });
 }
 

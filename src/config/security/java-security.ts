@@ -4,7 +4,9 @@
  */
 import { ConfigError } from "../config-error.ts";
 import type { ConfigSource } from "../config-source.ts";
+import type { ConfigWarning } from "../config-warning.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
+import type { ConfigValues } from "../syntax/config-values.ts";
 import { parseProperties, type Property } from "../syntax/properties.ts";
 import { SECURITY_FILE_KEY, SECURITY_PROPERTIES } from "./java-restrictions.ts";
 import { SYSTEM_PROPERTIES, type JavaFeature, type Restriction } from "./java-restrictions.ts";
@@ -42,10 +44,27 @@ export function refuseJavaSecurity(
   if (flag !== undefined) refuse(SECURITY_PROPERTIES, readSecurityFile(flag, readFile));
 }
 
-/** Like Java, takes a missing file for an empty one. */
-function readSecurityFile(flag: Property, readFile: ReadTextFile): Property[] {
+/** Says so if the file of `java.security.properties` is missing, in place of a general warning. */
+export function warnOfMissingSecurityFile(
+  { properties = [] }: ConfigSource,
+  values: ConfigValues,
+  readFile: ReadTextFile,
+): ConfigWarning[] {
+  const flag = properties.findLast(({ key }) => key === SECURITY_FILE_KEY);
+  if (flag === undefined || readFile(securityFileOf(flag), "properties") !== null) return [];
+  values.insertedFlags.add(`-D${SECURITY_FILE_KEY}`);
+  return [values.warning("no_effect", flag, "has no effect: its file does not exist")];
+}
+
+function securityFileOf(flag: Property): string {
   const file = jaasPathOf(flag.value) ?? "";
   if (/^[a-z]{2,}:/iu.test(file)) throw errorAt(flag, "the path of a local file");
+  return file;
+}
+
+/** Like Java, takes a missing file for an empty one. */
+function readSecurityFile(flag: Property, readFile: ReadTextFile): Property[] {
+  const file = securityFileOf(flag);
   const text = readFile(file, "properties") ?? "";
   return parseProperties(text, file).map((entry) => ({ ...entry, origin: file }));
 }

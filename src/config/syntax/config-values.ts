@@ -28,7 +28,7 @@ export class ConfigValues {
   readonly #entries = new Map<string, Property>();
   readonly #misspelt = new Map<string, Property>();
   readonly #systemProperties: ReadonlyMap<string, string>;
-  /** The flags, as `-Dname`, that `systemProperty` was asked for. */
+  /** The flags, as `-Dname`, that `systemProperty` was asked for or that have their own warning. */
   readonly insertedFlags = new Set<string>();
 
   constructor(file: string, systemProperties: readonly Property[] = []) {
