@@ -141,10 +141,12 @@ export class Handover {
 
   /** If the target's clock is behind, a copy has the older mtime even after its renewal. */
   async #check(verifier: Verifier): Promise<Difference[]> {
-    const { caughtUpZxid } = this.#status;
+    // The mirror also passes a write that was refused, so both facts must be of one instant.
+    const isBlocked = this.#status.progress().problems.length > 0;
+    const replayedZxid = isBlocked ? 0n : this.#status.caughtUpZxid;
     const differences = await verifier.check();
     return differences.filter(
-      ({ renewalZxid }) => renewalZxid === undefined || renewalZxid > caughtUpZxid,
+      ({ renewalZxid }) => renewalZxid === undefined || renewalZxid > replayedZxid,
     );
   }
 

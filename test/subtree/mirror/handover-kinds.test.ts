@@ -38,7 +38,8 @@ async function open(...targetSettings: string[]) {
     },
   });
   const [source, target] = [endAt(east), endAt(west)];
-  const logins = { asClient: source.connect, asStopped: source.connect };
+  const asStopped = vi.fn(source.connect);
+  const logins = { asClient: source.connect, asStopped };
   const status = new MirrorStatus("test", clock, () => undefined);
   const handover = new Handover({ source, target, ...logins, clock }, status);
   const start = () => {
@@ -67,6 +68,8 @@ async function open(...targetSettings: string[]) {
     team: east.admin,
     copy: west.admin,
     handover,
+    status,
+    asStopped,
     created,
     start,
     until,
@@ -237,6 +240,29 @@ test("a renewal is not verified before its replay, even if the copy's version is
   expect(early).toMatchObject({ state: "behind", detail });
   await verified();
   expect((await copy.exists("/app/lease"))!.mtimeMs).toBeGreaterThanOrEqual(renewed.mtimeMs);
+});
+
+test("a renewal that is refused while the stop is being confirmed is not verified", async () => {
+  const { team, copy, source, handover, status, asStopped, atTarget, start, caughtUp } =
+    await open(NEVER_REAPS);
+  for (const client of [copy, team]) await client.create("/app/lease", "", withTtl(HOUR_MS));
+  for (let count = 0; count < 5; count++) await copy.setData("/app/lease", "");
+  let refusal: ZkError | undefined;
+  atTarget(
+    (client) => (client.intercept = (_, send) => (refusal ? Promise.reject(refusal) : send())),
+  );
+  start();
+  await caughtUp();
+  const { mtimeMs } = (await copy.exists("/app/lease"))!;
+  await vi.waitUntil(() => clock.wallMs() > mtimeMs, WAIT);
+  asStopped.mockImplementationOnce(async () => {
+    refusal = ZkError.withCode("unimplemented", "write");
+    const { mzxid } = await team.setData("/app/lease", "");
+    await vi.waitUntil(() => status.caughtUpZxid >= mzxid, WAIT);
+    return source.connect();
+  });
+  const detail = "At '/app/lease', its copy would expire first";
+  expect(await handover.finish()).toMatchObject({ state: "behind", detail });
 });
 
 test("a renewed copy is verified although the target's clock is behind", async () => {
