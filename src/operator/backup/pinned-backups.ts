@@ -14,7 +14,7 @@ import { OperatorError } from "../operator-error.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
 import { BACKUP, STORE } from "./resources.ts";
-import { hasRival, placeOfStore } from "./shared-history.ts";
+import { placeOfStore } from "./shared-history.ts";
 import { mayBeSamePlace } from "./store-place.ts";
 import { keyOfUnwatched, syncUnwatched } from "./unwatched-children.ts";
 
@@ -27,7 +27,11 @@ const SKEW_MS = 5 * 60_000;
  * Writes the pin file, also for a schedule that is refused. Beside a rival it removes the file,
  * which stops the pruning of an archiver that cannot be changed. Returns a warning if that fails.
  */
-export async function syncPins(schedule: Schedule, tools: BackupTools): Promise<string | null> {
+export async function syncPins(
+  schedule: Schedule,
+  rival: string | undefined,
+  tools: BackupTools,
+): Promise<string | null> {
   const { cache } = tools;
   const { namespace, spec, uid } = schedule;
   const ensemble = cache.get(ENSEMBLE, { namespace, name: spec.ensemble });
@@ -38,7 +42,7 @@ export async function syncPins(schedule: Schedule, tools: BackupTools): Promise<
   });
   const pins = cache.inGroup(BACKUP, namespace).flatMap((backup) => pinOf(backup, schedule) ?? []);
   const map = buildPinsMap(owner, formatPins(pins)) as Manifest;
-  const failure = await syncUnwatched(map, !hasRival(cache, schedule), uid, tools);
+  const failure = await syncUnwatched(map, rival === undefined, uid, tools);
   if (failure === null) return null;
   const effect = (await removePins(map, tools))
     ? "Nothing is pruned"

@@ -4,7 +4,7 @@
  */
 import { PREVIOUS_RELEASE } from "../../base/index.ts";
 import { DEPLOYMENT, SECRET, isPodReady, podSpecOf, templateOf } from "../../kube/index.ts";
-import type { Container, KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
+import type { Container, KubeObject, Manifest } from "../../kube/index.ts";
 import type { ScheduleSpec } from "../api/backup-schemas.ts";
 import type { ScheduleStatus } from "../api/backup-status.ts";
 import type { Ensemble } from "../api/index.ts";
@@ -15,6 +15,7 @@ import {
   SOURCES_DIGEST,
   accessOf,
   type BackupContext,
+  type BackupOwner,
 } from "../desired/backup-children.ts";
 import { archiverName, buildArchiver, metadataOf, withCommon } from "../desired/backup-children.ts";
 import { findRetentionProblem, isPruning } from "../desired/backup-children.ts";
@@ -29,7 +30,7 @@ import { isYes, readSettings } from "../member-settings.ts";
 import { FreshReader, annotationsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import { readStatus, type Report } from "../objects/phase-status.ts";
-import { Refusal } from "../objects/reporter.ts";
+import { Refusal, type Outcome } from "../objects/reporter.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import { isUnderWay } from "../plan/fleet.ts";
 import { isBootstrapping } from "../plan/record.ts";
@@ -53,7 +54,8 @@ import { describeOrphanedArchive } from "./orphaned-archive.ts";
 import { couldPruneBackup, distrustPins, syncPins } from "./pinned-backups.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { STORE } from "./resources.ts";
-import { findRival, pruningOf } from "./shared-history.ts";
+import { findRival, findRunningRival, pruningOf } from "./shared-history.ts";
+import { findPlace } from "./store-place.ts";
 import { syncUnwatched } from "./unwatched-children.ts";
 
 /** Poll interval for the archiver. */
@@ -72,35 +74,68 @@ const PREVIOUS = `ensemble:${PREVIOUS_RELEASE}`;
 
 const LINEAGE: readonly unknown[] = [CONTINUES, RESTORED_TO];
 
+type Schedule = BackupOwner<ScheduleSpec>;
+
 /** @throws Refusal, OperatorError, KubeError. */
-export async function reconcileSchedule(
-  object: KubeObject,
-  tools: BackupTools,
-): Promise<WorkResult & { readonly report: Report | null }> {
+export async function reconcileSchedule(object: KubeObject, tools: BackupTools): Promise<Outcome> {
   const schedule = readOwner<ScheduleSpec>(object);
+  try {
+    return await syncArchiver(object, schedule, tools);
+  } catch (error) {
+    const warning = await syncRunningPins(schedule, tools);
+    if (warning === null || !(error instanceof Refusal)) throw error;
+    throw new Refusal(`${error.message}. ${warning}`);
+  }
+}
+
+/** An archiver that is not updated goes on pruning. Returns a warning if its pin file stops it. */
+async function syncRunningPins(schedule: Schedule, tools: BackupTools): Promise<string | null> {
+  if (!readsPinFile(schedule, tools)) return null;
+  const rival = findRunningRival(tools.cache, schedule);
+  const failure = await syncPins(schedule, rival, tools);
+  if (failure !== null || rival === undefined) return failure;
+  return rival === schedule.name
+    ? "Nothing is pruned, because the archiver still has an earlier spec.retention"
+    : describeRival(rival);
+}
+
+function readsPinFile({ namespace, name }: Schedule, { cache }: BackupTools): boolean {
+  const archiver = cache.get(DEPLOYMENT, { namespace, name: archiverName(name) });
+  return optionsOf(archiver).includes(PIN_OPTION);
+}
+
+async function syncArchiver(
+  object: KubeObject,
+  schedule: Schedule,
+  tools: BackupTools,
+): Promise<Outcome> {
   const { namespace, spec, uid } = schedule;
   const name = archiverName(schedule.name);
   if (tools.cache.get(STORE, { namespace, name: spec.store }) === undefined) {
     await syncChild(tools, { kind: DEPLOYMENT.kind, metadata: metadataOf(schedule, name) }, false);
   }
-  // An archiver goes on pruning while its schedule is refused.
-  const readsPins = optionsOf(tools.cache.get(DEPLOYMENT, { namespace, name })).includes(
-    PIN_OPTION,
-  );
-  let pinsFailure = readsPins ? await syncPins(schedule, tools) : null;
   checkSchedule(spec);
   const gone = describeGoneEnsemble(object, tools);
-  if (gone !== null) return { report: withWarning(gone, pinsFailure), requeueAfterMs: POLL_MS };
+  if (gone !== null) {
+    const report = withWarning(gone, await syncRunningPins(schedule, tools));
+    return { report, requeueAfterMs: POLL_MS };
+  }
   const { ensemble, object: ensembleObject } = findEnsemble(tools, schedule);
   if (hasOldMembers(ensemble, tools)) {
     const [pod] = findPods(tools.cache, { namespace, instance: name });
-    const report = withWarning(describeLeftAlone(pod, spec), pinsFailure);
+    const report = withWarning(
+      describeLeftAlone(pod, spec),
+      await syncRunningPins(schedule, tools),
+    );
     return { report, requeueAfterMs: POLL_MS };
   }
   const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
   const owner = withCommon(schedule, context);
-  if (isBeingListed(tools, spec.store, namespace)) return { report: null, requeueAfterMs: 1000 };
-  if (!readsPins && isPruning(spec)) pinsFailure = await syncPins(schedule, tools);
+  if (isBeingListed(tools, spec.store, namespace)) {
+    await syncRunningPins(schedule, tools);
+    return { report: null, requeueAfterMs: 1000 };
+  }
+  const readsPins = readsPinFile(schedule, tools);
   const digest = await readDigest({ namespace, name }, context, tools);
   const live = tools.cache.get(DEPLOYMENT, { namespace, name });
   const rest = describeRest(ensembleObject, ensemble, live);
@@ -110,7 +145,7 @@ export async function reconcileSchedule(
   const { continues = findContinued(tools, context), ...kept } = findKept(live, ensemble, pod);
   const image = chooseImage(live, ensemble, tools.image);
   const isPreviousRelease = image !== tools.image && !readsPins && !isLaterImage(image, PREVIOUS);
-  const pruning = pruningOf(tools.cache, schedule);
+  const pruning = pruningOf(spec, findPlace(context.store.spec));
   const rival = isPruning(spec) ? findRival(tools.cache, namespace, pruning) : undefined;
   // That release knows no pin file.
   const needsPins =
@@ -120,7 +155,10 @@ export async function reconcileSchedule(
   const loginUid = await readLoginUid(ensemble, live, tools);
   const retention = { isPreviousRelease, keepsAll, pruning };
   const options = { ...kept, ...retention, sourcesDigest: digest, loginUid, rests };
+  // A new pod needs its pin file, whereas a running one must not get it back before the update.
+  let pinsFailure = !readsPins && isPruning(spec) ? await syncPins(schedule, rival, tools) : null;
   await syncChild(tools, buildArchiver(owner, { ...context, image, continues }, options));
+  if (readsPins) pinsFailure = await syncPins(schedule, rival, tools);
   await syncChild(tools, buildArchiverService(owner));
   const policy = buildBackupPolicy(owner, name, { ...tools, ensemble }, "monitoring");
   await syncChild(tools, policy, ensemble.spec.networkPolicy.enabled);
@@ -215,18 +253,21 @@ function withWarning(report: Report, warning: string | null): Report {
   return { ...report, message: `${report.message}. ${warning}`, isWarning: true };
 }
 
+function describeRival(rival: string): string {
+  return (
+    `Nothing is pruned, because EnsembleBackupSchedule ${rival} has another spec.retention ` +
+    "for this Ensemble. Give both the same retention, or stores with different buckets, " +
+    "prefixes or paths. If only one store is at AWS, set spec.s3.endpoint in each S3 store"
+  );
+}
+
 /** Adds why the retention is not applied, unless it is. */
 function describeRetention(
   report: Report,
   spec: ScheduleSpec,
   { rival, needsPins }: { readonly rival: string | undefined; readonly needsPins: boolean },
 ): Report {
-  if (rival !== undefined) {
-    const cause = `EnsembleBackupSchedule ${rival} has another spec.retention for this Ensemble`;
-    const remedy =
-      "Give both the same retention, or stores with different buckets, prefixes or paths";
-    return withWarning(report, `Nothing is pruned, because ${cause}. ${remedy}`);
-  }
+  if (rival !== undefined) return withWarning(report, describeRival(rival));
   const problem = needsPins
     ? "the archiver could prune an EnsembleBackup until it is upgraded"
     : findRetentionProblem(spec);

@@ -15,9 +15,8 @@ export interface Pruning extends Pick<ScheduleSpec, "ensemble" | "retention"> {
   readonly place: Place;
 }
 
-export function pruningOf(cache: ObjectCache, { namespace, spec }: Schedule): Pruning {
-  const { ensemble, retention, store } = spec;
-  return { ensemble, retention, place: placeOfStore(cache, namespace, store) };
+export function pruningOf({ ensemble, retention }: ScheduleSpec, place: Place): Pruning {
+  return { ensemble, retention, place };
 }
 
 /**
@@ -29,8 +28,8 @@ export function findRival(
   namespace: string,
   { ensemble, retention, place }: Pruning,
 ): string | undefined {
-  const isRival = (schedule: Schedule): boolean => {
-    const its = pruningOf(cache, schedule);
+  const isRival = ({ spec }: Schedule): boolean => {
+    const its = pruningOf(spec, placeOfStore(cache, namespace, spec.store));
     const isShared = its.ensemble === ensemble && mayBeSamePlace(its.place, place);
     return isShared && !isSameJson(its.retention, retention);
   };
@@ -40,16 +39,17 @@ export function findRival(
 }
 
 /**
- * Whether a schedule has a rival, or its archiver has one. That of a refused schedule still runs
- * with an earlier spec, so even its own schedule may be its rival.
+ * Returns the rival of a schedule, or else that of its archiver. An archiver that is not updated
+ * runs with an earlier spec, so even its own schedule may be its rival.
  */
-export function hasRival(cache: ObjectCache, schedule: Schedule): boolean {
-  const { namespace, name } = schedule;
+export function findRunningRival(cache: ObjectCache, schedule: Schedule): string | undefined {
+  const { namespace, name, spec } = schedule;
+  const wanted = pruningOf(spec, placeOfStore(cache, namespace, spec.store));
+  const rival = findRival(cache, namespace, wanted);
   const archiver = cache.get(DEPLOYMENT, { namespace, name: archiverName(name) });
   const running = archiver && annotationsOf(archiver)[PRUNING];
-  const prunings = [pruningOf(cache, schedule)];
-  if (running !== undefined) prunings.push(JSON.parse(running) as Pruning);
-  return prunings.some((pruning) => findRival(cache, namespace, pruning) !== undefined);
+  if (rival !== undefined || running === undefined) return rival;
+  return findRival(cache, namespace, JSON.parse(running) as Pruning);
 }
 
 /** A store that is missing may have been anywhere. */

@@ -18,9 +18,9 @@ const AWS_HOST = /(?:^|\.)s3[.-].*amazonaws\.com(?:\.cn)?$/u;
 const GOOGLE_HOST = /\.googleapis\.com$/u;
 const AZURE_HOST = /^([a-z0-9]+)(?:[.-][\w.-]+)?\.blob\.(?:core|storage\.azure)\./u;
 
-export function findPlace({ s3, gcs, azure, volume, nfs, podTemplate }: StoreSpec): Place {
+export function findPlace({ s3, gcs, azure, volume, nfs }: StoreSpec): Place {
   if (s3 !== undefined) {
-    const owner = providerOf(s3.endpoint, podTemplate);
+    const owner = providerOf(s3.endpoint);
     return { kind: "bucket", owner, path: pathOf(s3.bucket, s3.prefix) };
   }
   if (gcs !== undefined)
@@ -40,15 +40,9 @@ export function mayBeSamePlace(one: Place, other: Place): boolean {
   );
 }
 
-/** Returns undefined if the pod's variables may name the endpoint. */
-function providerOf(
-  endpoint: string | undefined,
-  { env = [] }: StoreSpec["podTemplate"] = {},
-): string | undefined {
-  if (endpoint === undefined) {
-    const isNamed = env.some(({ name }) => name.startsWith("AWS_ENDPOINT_URL"));
-    return isNamed ? undefined : "aws";
-  }
+/** Without an endpoint in the spec, a Secret, a variable or a config file may name any. */
+function providerOf(endpoint: string | undefined): string | undefined {
+  if (endpoint === undefined) return undefined;
   const host = hostOf(endpoint);
   if (AWS_HOST.test(host)) return "aws";
   return GOOGLE_HOST.test(host) ? "google" : "other";

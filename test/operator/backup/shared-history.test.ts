@@ -1,7 +1,8 @@
 /** Tests of schedules that archive one `Ensemble` to one location, on a fake API server. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { EventNote } from "../../../src/kube/index.ts";
 import { BackupController } from "../../../src/operator/backup/index.ts";
+import * as context from "../../../src/operator/backup/backup-context.ts";
 import type { Json } from "../../kube/support/fake-api-server.ts";
 import { openFixture } from "../../kube/support/fixture.ts";
 import { settle } from "../../support/fake-timers.ts";
@@ -186,6 +187,35 @@ test("a lone archiver prunes only by the retention that its schedule has now", a
   expect(site.prunes("short")).toBe(true);
   await site.edit("short", { retention: { all: "30d" }, schedule: "at night" });
   expect(site.prunes("short")).toBe(false);
+});
+
+test("a valid edit of the retention keeps the pin file", async () => {
+  const site = await open();
+  const before = site.server.get("configmaps", "short-archiver-pins");
+  await site.edit("short", { retention: { all: "7d" } });
+  expect(site.archiverOf("short")).toContain('"--keep","7d"');
+  expect(site.server.get("configmaps", "short-archiver-pins")).toEqual(before);
+});
+
+test("a refused schedule says why nothing is pruned", async () => {
+  const site = await open();
+  await site.edit("short", { schedule: "at night" });
+  expect(site.statusOf("short")).not.toContain("Nothing is pruned");
+  await site.edit("short", { retention: { all: "30d" } });
+  expect(site.statusOf("short")).toContain("Nothing is pruned, because the archiver still has");
+  await site.add({});
+  expect(site.statusOf("short")).toContain("because EnsembleBackupSchedule long");
+});
+
+test("the annotation names the store of the arguments, even if the cache has moved on", async () => {
+  const site = await open();
+  const { findStore } = context;
+  const spy = vi
+    .spyOn(context, "findStore")
+    .mockImplementation((tools, _, namespace) => findStore(tools, "folder", namespace));
+  onTestFinished(() => spy.mockRestore());
+  await site.edit("short", { baseAfter: 2000 });
+  expect(site.archiverOf("short")).toContain(String.raw`\"path\":\"/backups/long/\"`);
 });
 
 test("a new operator leaves the archiver without its retention, and is then idle", async () => {

@@ -8,6 +8,7 @@ const azure = (more: object) => ({ azure: { container: "backups", ...more } });
 const nfs = (server: string, path: string) => ({ nfs: { server, path } });
 const blobs = (host: string) => azure({ endpoint: `https://${host}` });
 const GCS = { gcs: { bucket: "backups" } };
+const AWS = s3({ endpoint: "https://s3.eu-west-1.amazonaws.com" });
 const ON_SITE = s3({ endpoint: "https://minio.example" });
 
 function answers(...stores: [object, object]): boolean[] {
@@ -22,8 +23,11 @@ test.each<[string, object, object]>([
   ["two NFS hosts", nfs("nas", "/a"), nfs("nas.example", "/a")],
   ["two private endpoints", ON_SITE, s3({ endpoint: "http://minio.storage.svc:9000" })],
   ["a load balancer at AWS", ON_SITE, s3({ endpoint: "https://a.eu-west-1.elb.amazonaws.com" })],
-  ["a regional endpoint", s3(), s3({ endpoint: "https://s3.eu-west-1.amazonaws.com" })],
-  ["a VPC endpoint", s3(), s3({ endpoint: "https://bucket.vpce-1.s3.a.vpce.amazonaws.com" })],
+  ["a regional endpoint", s3(), AWS],
+  ["no endpoint", ON_SITE, s3()],
+  ["an endpoint in a Secret", ON_SITE, s3({ credentialsSecretName: "minio" })],
+  ["a config file", ON_SITE, { ...s3(), podTemplate: { env: [{ name: "AWS_CONFIG_FILE" }] } }],
+  ["a VPC endpoint", AWS, s3({ endpoint: "https://bucket.vpce-1.s3.a.vpce.amazonaws.com" })],
   ["a variable", ON_SITE, { ...s3(), podTemplate: { env: [{ name: "AWS_ENDPOINT_URL_S3" }] } }],
   ["Google's S3 API", GCS, s3({ endpoint: "https://storage.googleapis.com" })],
   ["Private Service Connect", GCS, { gcs: { ...GCS.gcs, endpoint: "https://psc.example" } }],
@@ -36,9 +40,9 @@ test.each<[string, object, object]>([
 });
 
 test.each<[string, object, object]>([
-  ["AWS and a private endpoint", s3(), ON_SITE],
-  ["unrelated variables", ON_SITE, { ...s3(), podTemplate: { env: [{ name: "HTTPS_PROXY" }] } }],
-  ["AWS and Google", s3(), GCS],
+  ["AWS and a private endpoint", AWS, ON_SITE],
+  ["unrelated variables", ON_SITE, { ...AWS, podTemplate: { env: [{ name: "HTTPS_PROXY" }] } }],
+  ["AWS and Google", AWS, GCS],
   ["a bucket and a container", s3(), azure({})],
   ["two buckets", s3(), s3({ bucket: "other" })],
   ["two prefixes", s3({ prefix: "a" }), s3({ prefix: "a/b" })],
