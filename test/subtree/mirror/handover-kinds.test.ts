@@ -256,7 +256,7 @@ test("a renewal that is refused while the stop is being confirmed is not verifie
   const { mtimeMs } = (await copy.exists("/app/lease"))!;
   await vi.waitUntil(() => clock.wallMs() > mtimeMs, WAIT);
   asStopped.mockImplementationOnce(async () => {
-    refusal = ZkError.withCode("unimplemented", "write");
+    refusal = ZkError.withCode("badArguments", "write");
     const { mzxid } = await team.setData("/app/lease", "");
     await vi.waitUntil(() => status.caughtUpZxid >= mzxid, WAIT);
     return source.connect();
