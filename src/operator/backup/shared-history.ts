@@ -1,22 +1,29 @@
 /** Finds the schedules that share a history, and disagree about its retention. */
+import * as v from "valibot";
 import { DEPLOYMENT, type ObjectCache } from "../../kube/index.ts";
 import type { ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import { PRUNING, archiverName, type BackupOwner } from "../desired/backup-children.ts";
 import { isSameJson } from "../objects/canonical-json.ts";
 import { annotationsOf } from "../objects/cluster-reader.ts";
+import { parseJson } from "../objects/secrets.ts";
 import { readOwner } from "./backup-object.ts";
 import { SCHEDULE, STORE } from "./resources.ts";
-import { findPlace, mayBeSamePlace, type Place } from "./store-place.ts";
+import { PLACE, findPlace, mayBeSamePlace, type Place } from "./store-place.ts";
 
 type Schedule = BackupOwner<ScheduleSpec>;
 
 /** Which history is pruned, and by which retention. */
-export interface Pruning extends Pick<ScheduleSpec, "ensemble" | "retention"> {
-  readonly place: Place;
-}
+const PRUNING_RECORD = v.object({
+  format: v.literal(1),
+  ensemble: v.string(),
+  retention: v.optional(v.unknown()),
+  place: PLACE,
+});
+
+type Pruning = v.InferOutput<typeof PRUNING_RECORD>;
 
 export function pruningOf({ ensemble, retention }: ScheduleSpec, place: Place): Pruning {
-  return { ensemble, retention, place };
+  return { format: 1, ensemble, retention, place };
 }
 
 /**
@@ -40,7 +47,8 @@ export function findRival(
 
 /**
  * Returns the rival of a schedule, or else that of its archiver. An archiver that is not updated
- * runs with an earlier spec, so even its own schedule may be its rival.
+ * runs with an earlier spec, so even its own schedule may be its rival. So it is if that spec is
+ * unreadable.
  */
 export function findRunningRival(cache: ObjectCache, schedule: Schedule): string | undefined {
   const { namespace, name, spec } = schedule;
@@ -49,7 +57,8 @@ export function findRunningRival(cache: ObjectCache, schedule: Schedule): string
   const archiver = cache.get(DEPLOYMENT, { namespace, name: archiverName(name) });
   const running = archiver && annotationsOf(archiver)[PRUNING];
   if (rival !== undefined || running === undefined) return rival;
-  return findRival(cache, namespace, JSON.parse(running) as Pruning);
+  const recorded = parseJson(PRUNING_RECORD, running);
+  return recorded === undefined ? name : findRival(cache, namespace, recorded);
 }
 
 /** A store that is missing may have been anywhere. */

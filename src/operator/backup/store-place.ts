@@ -4,15 +4,18 @@
  * because one server may have several.
  */
 import { posix } from "node:path";
+import * as v from "valibot";
 import type { StoreSpec } from "../api/backup-schemas.ts";
 
 /** What a store's spec proves about its location. A missing field may have any value. */
-export interface Place {
-  readonly kind?: "bucket" | "container" | "volume" | "nfs";
+export const PLACE = v.object({
+  kind: v.optional(v.picklist(["bucket", "container", "volume", "nfs"])),
   /** The provider of a bucket, or the account of a container. */
-  readonly owner?: string | undefined;
-  readonly path?: string;
-}
+  owner: v.optional(v.string()),
+  path: v.optional(v.string()),
+});
+
+export type Place = Readonly<v.InferOutput<typeof PLACE>>;
 
 const AWS_HOST = /(?:^|\.)s3[.-].*amazonaws\.com(?:\.cn)?$/u;
 const GOOGLE_HOST = /\.googleapis\.com$/u;

@@ -189,6 +189,22 @@ test("a lone archiver prunes only by the retention that its schedule has now", a
   expect(site.prunes("short")).toBe(false);
 });
 
+test.each([
+  ['{"format":1,"ensemble":"zk","retention":{"all":"1d"},"place":{"kind":"container"}}', true],
+  ['{"format":1,"ensemble":"zk","retention":{"all":"1h"},"place":{"kind":"container"}}', false],
+  ['{"format":2}', false],
+  ["not JSON", false],
+])("a refused schedule's archiver with the annotation %s prunes: %s", async (text, prunes) => {
+  const site = await open();
+  await site.edit("short", { schedule: "at night" });
+  const archiver = site.server.get("deployments", "short-archiver")!;
+  const annotations = { "ensemble.dev/pruning": text };
+  const metadata = { ...(archiver["metadata"] as Json), annotations };
+  site.server.patch("deployments", archiver, { metadata });
+  await site.restart();
+  expect(site.prunes("short")).toBe(prunes);
+});
+
 test("a valid edit of the retention keeps the pin file", async () => {
   const site = await open();
   const before = site.server.get("configmaps", "short-archiver-pins");

@@ -3,6 +3,7 @@
  * @module-tag slow
  */
 import { describe, expect, test } from "vitest";
+import { readAnnotatedCopies } from "../../../src/operator/tenants/copies-annotation.ts";
 import type { Stored } from "../../kube/support/fake-api-server.ts";
 import { textsOf } from "../reconcile/support/team.ts";
 import { CERTIFICATE, LOGINS, ModelWorld } from "./support/model-world.ts";
@@ -356,6 +357,14 @@ describe("After Velero has restored both Ensembles and the claim,", () => {
 describe("The annotation with an Ensemble's copies", () => {
   const KEY = "ensemble.dev/tenant-copies";
   const westOf = ({ site }: ModelWorld) => site.server.get("ensembles", "west", "west")!;
+
+  test("is read as format 1 has stored it", () => {
+    const text = '{"copies":{"shop.app":{"home":"east/east","pathHash":"ab12"}},"format":1}';
+    const metadata = { name: "west", annotations: { [KEY]: text } };
+    expect(readAnnotatedCopies({ metadata } as never)).toEqual({
+      "shop.app": { home: "east/east", pathHash: "ab12" },
+    });
+  });
 
   test("is written before a copier starts, and its refusal affects no client", async () => {
     const world = await ModelWorld.open();
