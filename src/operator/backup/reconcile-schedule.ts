@@ -80,7 +80,7 @@ type Schedule = BackupOwner<ScheduleSpec>;
 export async function reconcileSchedule(object: KubeObject, tools: BackupTools): Promise<Outcome> {
   const schedule = readOwner<ScheduleSpec>(object);
   try {
-    return await syncArchiver(object, schedule, tools);
+    return await syncSchedule(object, schedule, tools);
   } catch (error) {
     const warning = await syncRunningPins(schedule, tools);
     if (warning === null || !(error instanceof Refusal)) throw error;
@@ -104,12 +104,13 @@ function readsPinFile({ namespace, name }: Schedule, { cache }: BackupTools): bo
   return optionsOf(archiver).includes(PIN_OPTION);
 }
 
-async function syncArchiver(
+/** Updates the archiver, unless it has to be left as it is. */
+async function syncSchedule(
   object: KubeObject,
   schedule: Schedule,
   tools: BackupTools,
 ): Promise<Outcome> {
-  const { namespace, spec, uid } = schedule;
+  const { namespace, spec } = schedule;
   const name = archiverName(schedule.name);
   if (tools.cache.get(STORE, { namespace, name: spec.store }) === undefined) {
     await syncChild(tools, { kind: DEPLOYMENT.kind, metadata: metadataOf(schedule, name) }, false);
@@ -130,11 +131,28 @@ async function syncArchiver(
     return { report, requeueAfterMs: POLL_MS };
   }
   const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
-  const owner = withCommon(schedule, context);
   if (isBeingListed(tools, spec.store, namespace)) {
     await syncRunningPins(schedule, tools);
     return { report: null, requeueAfterMs: 1000 };
   }
+  return syncArchiver({ object, schedule, ensembleObject }, context, tools);
+}
+
+interface Subject {
+  readonly object: KubeObject;
+  readonly schedule: Schedule;
+  readonly ensembleObject: KubeObject;
+}
+
+async function syncArchiver(
+  { object, schedule, ensembleObject }: Subject,
+  context: BackupContext,
+  tools: BackupTools,
+): Promise<Outcome> {
+  const { namespace, spec, uid } = schedule;
+  const { ensemble } = context;
+  const name = archiverName(schedule.name);
+  const owner = withCommon(schedule, context);
   const readsPins = readsPinFile(schedule, tools);
   const digest = await readDigest({ namespace, name }, context, tools);
   const live = tools.cache.get(DEPLOYMENT, { namespace, name });
