@@ -62,7 +62,7 @@ const OWN_ENTRIES = [
   "operator/in-pod/(answer-probes|prepare-for-recovery)",
   "server/tls/store",
   "subtree/mirror/index",
-  "system/((cron|files|http|ports|process|watchdog)/index|files/(user-files|explain-denial)|installation|node-floor|process/(collections|last-words|read-variable|release-streams|share-pipes|winston-logger)|server-commands)",
+  "system/((cron|files|http|ports|process|watchdog)/index|files/(user-files|explain-denial)|installation|node-floor|process/(collections|last-words|read-variable|release-streams|share-pipes|tune-engine|winston-logger)|server-commands)",
   "testing/supervisor/index",
 ];
 

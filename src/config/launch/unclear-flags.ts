@@ -4,9 +4,8 @@
  */
 import { ConfigError } from "../config-error.ts";
 import type { Word } from "../syntax/jvm-flags.ts";
-import type { ScriptEffects } from "./launch-scripts.ts";
 import { flagFileOf } from "./launch-variables.ts";
-import { COMPUTED_PART, GAP, UNKNOWN } from "./shell-variables.ts";
+import { COMPUTED_PART, GAP, UNKNOWN, type ShellVariables } from "./shell-variables.ts";
 
 /** The start of a flag whose name is certain, whatever follows: `-Xmx` or `-Dname=`. */
 const NAMED = /^-(?!XX:VMOptionsFile)(?:[^D\0]|D[^=\0]+=)/u;
@@ -26,7 +25,7 @@ const TAKES_VALUE = /^(?:-cp|-classpath|-p|-name|--[\w-]+)$/u;
 const PROPERTY_NAME = /(?:zookeeper|ensemble|javax?|jdk|com)\.[\w.-]{1,200}(?==)/gu;
 
 /** Returns an error for each command of a script that may set any flag. */
-export function findUnclearCommands({ unclear }: ScriptEffects): ConfigError[] {
+export function findUnclearCommands({ unclear }: Pick<ShellVariables, "unclear">): ConfigError[] {
   return unclear.map(({ command, file }) => {
     const expected = `plain assignments, because '${command}' may set security flags`;
     return new ConfigError({ file, expected });
