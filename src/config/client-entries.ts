@@ -1,6 +1,5 @@
 /** Collects the properties that ZooKeeper's Java client would have: from flags and from files. */
 import { ConfigError } from "./config-error.ts";
-import { findLauncherErrors, type LauncherResult } from "./launch/launch-scripts.ts";
 import { CLIENT_VARIABLES, withFlagFiles, wordsOfVariable } from "./launch/launch-variables.ts";
 import { findUnclearFlags } from "./launch/unclear-flags.ts";
 import { readTextFile } from "./read-text-file.ts";
@@ -41,13 +40,6 @@ const KAFKA_KEYS: ReadonlyMap<string, string> = new Map([
 
 export function isClientSecurityKey(key: string): boolean {
   return CLIENT_SECURITY_KEY.test(key) || isJavaRestriction(key);
-}
-
-/** @throws ConfigError if the scripts of `zkCli.sh` may have lost a flag of TLS or of a login. */
-export function checkClientScripts(launcher: LauncherResult): void {
-  const use = { variables: CLIENT_VARIABLES, isSecurity: isClientSecurityKey };
-  const [error] = findLauncherErrors(launcher, use, (path) => readTextFile(path, "properties"));
-  if (error !== undefined) throw error;
 }
 
 /** Returns the system properties. @throws ConfigError if one of TLS or of a login may be lost. */

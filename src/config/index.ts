@@ -7,7 +7,7 @@ export { admitsAnonymous, admitsWithoutCertificate } from "./checks/client-acces
 export type { ClientAccess } from "./checks/client-access.ts";
 export { findUnsafeSettings } from "./checks/unsafe-settings.ts";
 export { loadClientConfig, type ClientTls } from "./client-config.ts";
-export { checkClientScripts } from "./client-entries.ts";
+export { checkClientScripts } from "./client-scripts.ts";
 export { ConfigError } from "./config-error.ts";
 export type { ConfigSource } from "./config-source.ts";
 export { generalWarning, seriousWarnings } from "./config-warning.ts";

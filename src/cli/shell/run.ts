@@ -8,7 +8,6 @@ import { readMs } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import type { OutputFlags } from "../shared/output/output.ts";
 import { readTextLines } from "../shared/read-text-lines.ts";
-import { checkLauncher } from "./check-launcher.ts";
 import { HistoryFile } from "./history-file.ts";
 import { isFailure, runCommand, showFailure, type Shell } from "./run-command.ts";
 import { runLines } from "./run-lines.ts";
@@ -53,7 +52,7 @@ export async function runShell(call: ShellCall, deps: CommandDeps): Promise<void
   // The reader of the output, such as `head`, may have closed the pipe.
   deps.stdout.on("error", () => session.stopCommand?.());
   try {
-    if (isZkCli) await checkLauncher(deps.env);
+    if (isZkCli) await (await import("./check-launcher.ts")).checkLauncher(deps.env);
     const exitCode = isSingle ? await runOne(shell, call) : await runInput(shell, flags);
     if (exitCode !== 0) deps.setExitCode(exitCode);
   } catch (error) {
