@@ -88,7 +88,12 @@ test("a server whose memory the data needs sends its watchers elsewhere", async 
   await ensemble.start("ensemble", 1);
   const bystander = await ensemble.client(1);
   await bystander.exists("/small", { watch: () => undefined });
-  await fillWithWatches(await ensemble.client(1), "w");
+  const watcher = await ensemble.client(1);
+  await fillWithWatches(watcher, "w");
+  // It knows no other server. If it came back, it could be evicted again while it restores.
+  watcher.onState((state) => {
+    if (state === "disconnected") void watcher.close();
+  });
   const writer = await ensemble.client(2);
   for (let batch = 0; batch < 300; batch++) {
     const paths = Array.from({ length: 50 }, (_, at) => pathOf("c", 50 * batch + at, 3900));
