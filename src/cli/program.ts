@@ -5,6 +5,7 @@
 import { Command } from "commander";
 import { hideSecrets } from "../base/index.ts";
 import { loadCommands } from "./command-table.ts";
+import { findOwnConfig } from "./container/own-config.ts";
 import { ExitCode, setUsageExitCode } from "./exit-code.ts";
 import type { ProgramDeps } from "./program-deps.ts";
 import { addExamples } from "./shared/examples.ts";
@@ -16,6 +17,7 @@ export async function createProgram(deps: ProgramDeps): Promise<Command> {
   const program = createRoot("ensemble", deps).description(
     "A ZooKeeper-compatible coordination service that runs itself",
   );
+  program.hook("preAction", (_, chosen) => findOwnConfig(chosen, deps.env));
   for (const register of await loadCommands(deps.args[0])) register(program, deps);
   return addExamples(
     program.helpCommand("help [command]", "print the options and examples of a command"),

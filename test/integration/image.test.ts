@@ -66,7 +66,7 @@ test("the compose file makes three servers, whose health is their own", async ()
   expect(alive).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("not serving") });
 
   await members[modes.lastIndexOf("follower")]!.server.stop();
-  const words = ["recover", root.pathOf("/conf/zoo.cfg"), "--accept-data-loss"];
+  const words = ["recover", "zoo.cfg", "--accept-data-loss"];
   const recovered = await root.exec("/usr/local/bin/ensemble-entrypoint", ...words);
   expect(recovered).toMatchObject({ stdout: expect.stringMatching(/^ZOO_SERVERS=/mu) });
 });

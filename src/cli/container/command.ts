@@ -3,12 +3,10 @@ import { Option, type Command } from "commander";
 import { IMAGE_NAMES } from "../../container/image.ts";
 import { addExamples } from "../shared/examples.ts";
 import { addServeOptions } from "../shared/serve.ts";
-import { findOwnConfig } from "./own-config.ts";
 import type { ContainerDeps, ContainerFlags } from "./run.ts";
 
 /** Adds the command to `program`. */
 export function registerContainer(program: Command, deps: ContainerDeps): void {
-  program.hook("preAction", (_, chosen) => findOwnConfig(chosen, deps.env));
   const command = program
     .command("container")
     .helpGroup("Run:")
