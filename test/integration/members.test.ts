@@ -3,6 +3,7 @@
  * hand-overs.
  */
 import { describe, expect, test } from "vitest";
+import { hashText } from "../../src/base/index.ts";
 import { NetworkMemberAccess, operatorDigest } from "../../src/operator/index.ts";
 import { accepts } from "../../src/operator/members/operator-digest.ts";
 import type { ServerRole } from "../../src/wire/index.ts";
@@ -94,7 +95,12 @@ describe("The members' reports", () => {
         hasExternalPort: false,
         saslStep: 0,
         staged: null,
-        settings: { digest: expect.stringMatching(/^[0-9a-f]+$/u), awaitsRestart: false },
+        areWritesStopped: false,
+        settings: {
+          digest: expect.stringMatching(/^[0-9a-f]+$/u),
+          awaitsRestart: false,
+          operatorDigests: [hashText(operatorDigest(operatorPassword))],
+        },
         tls: {
           stage: "Off",
           plainLinks: id === leader ? 2 : 1,
