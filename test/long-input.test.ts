@@ -2,7 +2,6 @@
  * Work grows in proportion to the input. Nothing here measures time: each input is so long that
  * quadratic work on it would take hours.
  */
-import { ESLint } from "eslint";
 import { describe, expect, test } from "vitest";
 import { parseConf, parseCons } from "../src/admin/parse-words.ts";
 import { parseDirectives } from "../src/auth/sasl/sasl-directives.ts";
@@ -13,6 +12,7 @@ import type { ScannedNode } from "../src/recipes/index.ts";
 import { readPemStore } from "../src/server/tls/pem-store.ts";
 import { fixAcl, isAllowed } from "../src/tree/index.ts";
 import { Perms, type Acl, type Id } from "../src/wire/index.ts";
+import { lintText } from "./support/lint-text.ts";
 
 const LENGTH = 4_000_000;
 
@@ -22,15 +22,11 @@ function long(unit: string): string {
 }
 
 test("the linter reports an expression that takes quadratic time", async () => {
-  const eslint = new ESLint({
-    ruleFilter: ({ ruleId }) => ruleId.startsWith("regexp/"),
-    overrideConfig: { languageOptions: { parserOptions: { projectService: false } } },
-  });
   const text = "/:+$/;\n/^a*a*$/;\n/(?<!:):+$/;\n";
-  const [result] = await eslint.lintText(text, { filePath: "src/tree/access/acl.ts" });
-  expect(result?.messages.map(({ line, ruleId }) => `${line} ${ruleId ?? ""}`)).toEqual([
-    "1 regexp/no-super-linear-move",
-    "2 regexp/no-super-linear-backtracking",
+  const found = await lintText(text, "src/tree/access/acl.ts");
+  expect(found.filter(({ rule }) => rule.startsWith("regexp"))).toEqual([
+    { line: 1, rule: "regexp(no-super-linear-move)" },
+    { line: 2, rule: "regexp(no-super-linear-backtracking)" },
   ]);
 });
 

@@ -1,6 +1,6 @@
 /**
- * House rules that linters cannot see: headers, names of files, markers, and lines that Prettier
- * leaves long. ESLint holds the rules that need a syntax tree, dependency-cruiser the arrows
+ * House rules that linters cannot see: headers, names of files, markers, and lines that oxfmt
+ * leaves long. oxlint holds the rules that need a syntax tree, dependency-cruiser the arrows
  * between folders, knip dead code. Each check lists every offence at once, as `file:line`.
  */
 
@@ -27,7 +27,7 @@ const BANNED_WORDS: readonly BannedWord[] = [
   { pattern: /\bFIXME\b/, instead: "mend it, or write 'TODO: ' and why not yet" },
   { pattern: /\bXXX\b/, instead: "say what is wrong in a sentence" },
   { pattern: /\bHACK\b/, instead: "say why the odd way is the right one" },
-  { pattern: /eslint-disable(?!.* -- \S)/, instead: "add ' -- ' and the reason" },
+  { pattern: /oxlint-disable(?!.* -- \S)/, instead: "add ' -- ' and the reason" },
   { pattern: /@ts-(ignore|nocheck)\b/, instead: "write @ts-expect-error and the reason" },
   { pattern: /\b(describe|it|test)\.only\(/, instead: "run one test with 'vitest run -t name'" },
   { pattern: /JSON\.parse\(JSON\.stringify\(/, instead: "use structuredClone()" },
@@ -104,8 +104,8 @@ test("file names are kebab-case and say what is in the file", () => {
 test("bannedWord() names the word and what to write instead", () => {
   expect(bannedWord("// TODO")).toContain("'TODO': ");
   expect(bannedWord("// TODO: needs the observer first")).toBeUndefined();
-  expect(bannedWord("// eslint-disable-next-line eqeqeq")).toContain("' -- '");
-  expect(bannedWord("// eslint-disable-next-line eqeqeq -- null too")).toBeUndefined();
+  expect(bannedWord("// oxlint-disable-next-line eqeqeq")).toContain("' -- '");
+  expect(bannedWord("// oxlint-disable-next-line eqeqeq -- null too")).toBeUndefined();
 });
 
 test("hasHeader() wants a sentence at the very start", () => {

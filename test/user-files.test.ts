@@ -1,7 +1,6 @@
 /** Each kind of file that users write means the same however it is saved, and has a limit. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ESLint } from "eslint";
 import { describe, expect, test } from "vitest";
 import { Krb5Conf } from "../src/auth/kerberos/krb5-conf.ts";
 import { readPins } from "../src/backup/maintenance/pins.ts";
@@ -17,6 +16,7 @@ import { readKeyFile } from "../src/storage/encryption/key-file.ts";
 import { readUserBytes } from "../src/system/files/index.ts";
 import { systemTimers } from "../src/system/index.ts";
 import { TestAuthority } from "./support/certificates.ts";
+import { lintText } from "./support/lint-text.ts";
 import { SLOW } from "./support/scale.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
 import { SigningKey, keySetOf } from "./support/token-issuer.ts";
@@ -129,10 +129,6 @@ test("identities may have comments and spaces, and a wrong one is named by its l
 });
 
 test("the linter reports each other way to read a file", SLOW, async () => {
-  const eslint = new ESLint({
-    ruleFilter: ({ ruleId }) => /no-restricted-(imports|syntax)$/.test(ruleId),
-    overrideConfig: { languageOptions: { parserOptions: { projectService: false } } },
-  });
   const wrong = [
     'import { readFileSync } from "node:fs";',
     'import { readFile as load } from "node:fs/promises";',
@@ -143,6 +139,7 @@ test("the linter reports each other way to read a file", SLOW, async () => {
     "await handle.readFile();",
   ];
   const text = [...wrong, 'import { existsSync } from "node:fs";'].join("\n");
-  const [result] = await eslint.lintText(text, { filePath: "src/cli/up/run.ts" });
-  expect(result?.messages.map(({ line }) => wrong[line - 1])).toEqual(wrong);
+  const found = await lintText(text, "src/cli/up/run.ts");
+  const refused = found.filter(({ rule }) => /no-restricted-(imports|syntax)/.test(rule));
+  expect(refused.map(({ line }) => wrong[line - 1])).toEqual(wrong);
 });

@@ -173,7 +173,8 @@ export class KubeConnection {
 /** Returns the path of the service account's token in a pod; undefined for other credentials. */
 function tokenFileOf(config: KubeAccess): string | undefined {
   const provider = config.getCurrentUser()?.authProvider as
-    { config?: { tokenFile?: unknown } } | undefined;
+    | { config?: { tokenFile?: unknown } }
+    | undefined;
   const file = provider?.config?.tokenFile;
   return typeof file === "string" ? file : undefined;
 }

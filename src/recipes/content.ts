@@ -6,13 +6,14 @@ export interface Content {
   /** Returns the data as UTF-8. */
   text(): string;
   /** Returns the value of the JSON in the data. Nothing checks that it has the type `T`. */
-  // eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- as `getJson`
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- as `getJson`
   json<T = unknown>(): T;
 }
 
 /** An object with data, and a path or id for error messages. */
 type Carrier = { readonly data: Buffer | null } & (
-  { readonly path: string } | { readonly id: string }
+  | { readonly path: string }
+  | { readonly id: string }
 );
 
 /** Not enumerable, so that the objects still compare and print as plain data. */

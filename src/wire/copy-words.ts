@@ -2,7 +2,7 @@
  * Copies `count` bytes, at least four, between ranges that do not overlap. For up to a few hundred,
  * this is faster than `Uint8Array.set`, which needs further views of them.
  */
-// eslint-disable-next-line max-params -- an object for each call would cost more than the copy
+// oxlint-disable-next-line max-params -- an object for each call would cost more than the copy
 export function copyWords(
   source: DataView,
   from: number,

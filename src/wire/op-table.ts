@@ -6,7 +6,13 @@ import { KeeperOpCode, type KeeperOp } from "./keeper-ops.ts";
 import { OpCode } from "./protocol.ts";
 
 export type ChangeType =
-  "create" | "delete" | "setData" | "setACL" | "reconfig" | "createSession" | "closeSession";
+  | "create"
+  | "delete"
+  | "setData"
+  | "setACL"
+  | "reconfig"
+  | "createSession"
+  | "closeSession";
 
 export interface OpTraits {
   /**

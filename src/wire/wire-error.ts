@@ -6,7 +6,11 @@ import { CodedError } from "../base/index.ts";
 
 /** Reasons why bytes could not be decoded. */
 export type WireErrorCode =
-  "truncated" | "bad-length" | "bad-value" | "unknown-type" | "trailing-bytes";
+  | "truncated"
+  | "bad-length"
+  | "bad-value"
+  | "unknown-type"
+  | "trailing-bytes";
 
 /** Thrown if bytes from a peer, a client or a file do not follow the format. */
 export class WireError extends CodedError<WireErrorCode> {

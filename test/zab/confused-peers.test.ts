@@ -50,9 +50,11 @@ class Walk {
   /** Returns the role after one more input. */
   step(): string {
     const { role } = this.#peer.peer;
-    const fromOthers = role === "leading" ? this.#fromLearner : this.#fromLeader;
-    const input = role === "looking" ? this.#vote : fromOthers;
-    this.#pick([input, input, input, input, this.#vote, this.#drive, this.#drive]).call(this);
+    const vote = () => this.#vote();
+    const drive = () => this.#drive();
+    const fromOthers = () => (role === "leading" ? this.#fromLearner() : this.#fromLeader());
+    const input = role === "looking" ? vote : fromOthers;
+    this.#pick([input, input, input, input, vote, drive, drive])();
     return this.#peer.peer.isServing ? `${role} in service` : role;
   }
 

@@ -19,7 +19,7 @@ function toItem({ title, page, below }: MapEntry): DefaultTheme.SidebarItem {
   };
 }
 
-// eslint-disable-next-line no-restricted-syntax -- VitePress reads the default export
+// oxlint-disable-next-line eslint-js/no-restricted-syntax -- VitePress reads the default export
 export default defineConfig({
   title: "Ensemble",
   description: "A ZooKeeper-compatible coordination service with a Kubernetes operator",

@@ -4,7 +4,7 @@
  */
 import { rm, writeFile } from "node:fs/promises";
 import { Readable } from "node:stream";
-// eslint-disable-next-line @typescript-eslint/no-restricted-imports -- it reads its own output
+// oxlint-disable-next-line no-restricted-imports -- it reads its own output
 import { buffer } from "node:stream/consumers";
 import { createGzip } from "node:zlib";
 import { dump } from "js-yaml";

@@ -13,7 +13,12 @@ import type { WatchEvent, WatchRegistration, WatchRemoval, Watcher } from "./wat
  * new one if `renewSession` is set. `auth-failed` and `closed` are final.
  */
 export type SessionState =
-  "connecting" | "connected" | "disconnected" | "expired" | "auth-failed" | "closed";
+  | "connecting"
+  | "connected"
+  | "disconnected"
+  | "expired"
+  | "auth-failed"
+  | "closed";
 
 /** Credentials that the session presents on every connection. */
 export interface AuthEntry {

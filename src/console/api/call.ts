@@ -18,7 +18,7 @@ export type Calls = Readonly<Record<string, Call>>;
 export type InputOf<Described extends Call> = InferInput<Described["input"]>;
 
 /** Declares the type of a call's result, or of each result of a stream. */
-// eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- carries a type
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- carries a type
 export function returns<Result>(): Result {
   return undefined as Result;
 }

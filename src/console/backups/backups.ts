@@ -20,7 +20,8 @@ export interface Backups {
     | Unavailable;
   /** Returns the largest recent deletions that can be undone. The path is relative, as above. */
   readonly findDeletions:
-    ((search: RecentSearch, signal: AbortSignal) => Promise<DeletionList>) | Unavailable;
+    | ((search: RecentSearch, signal: AbortSignal) => Promise<DeletionList>)
+    | Unavailable;
   /** A command or a manifest that replaces all data of the ensemble, for the page to show. */
   readonly fullRestore: string;
 }

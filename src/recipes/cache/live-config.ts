@@ -114,7 +114,7 @@ export class LiveConfig<T> implements Disposable {
         return true;
       });
       following.catch((error: unknown) => {
-        // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- the caller's
+        // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- the caller's
         reject(error);
         this.#life.fail(error);
         if (!this.#life.hasFailed) return;

@@ -11,7 +11,13 @@ import type { AdminName } from "../../admin/index.ts";
  * - `superuser`: nobody else.
  */
 export type CommandAccess =
-  "public" | "filtered" | "listing" | "reset" | "data" | "administrator" | "superuser";
+  | "public"
+  | "filtered"
+  | "listing"
+  | "reset"
+  | "data"
+  | "administrator"
+  | "superuser";
 
 export type CommandName = Exclude<AdminName, `${string}?${string}`>;
 

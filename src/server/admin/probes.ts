@@ -17,7 +17,8 @@ import type { ServerFacts } from "./server-facts.ts";
 
 /** Body of a probe's answer; `status` determines the HTTP status code. */
 export type ProbeAnswer =
-  { readonly status: "ok" } | { readonly status: "no"; readonly causes: readonly ReadinessCause[] };
+  | { readonly status: "ok" }
+  | { readonly status: "no"; readonly causes: readonly ReadinessCause[] };
 
 const recovering: ReadinessCause = {
   code: "recovering",

@@ -22,7 +22,12 @@
  * - `replace`: a new file, or an existing one, which is emptied.
  */
 export type OpenMode =
-  "read" | "update" | "create" | "create-synced" | "create-private" | "replace";
+  | "read"
+  | "update"
+  | "create"
+  | "create-synced"
+  | "create-private"
+  | "replace";
 
 /** A file system. Paths are absolute. */
 export interface FileOps {

@@ -42,7 +42,8 @@ function tryLock(file: string): KernelLock | "taken" | "unsupported" {
   try {
     // Undefined if Node was built without SQLite.
     const sqlite = process.getBuiltinModule("node:sqlite") as
-      typeof import("node:sqlite") | undefined;
+      | typeof import("node:sqlite")
+      | undefined;
     if (sqlite === undefined) return "unsupported";
     const opened = new sqlite.DatabaseSync(file);
     database = opened;

@@ -11,8 +11,8 @@ export interface BusyStack {
   readonly frames: readonly string[];
 }
 
-const stackCountMax = 5;
-const frameCountMax = 8;
+const STACKS_MAX = 5;
+const FRAMES_MAX = 8;
 /** V8's names for the time outside of any function. */
 const notFunctions = new Set(["(root)", "(idle)", "(program)"]);
 
@@ -52,7 +52,7 @@ export function summariseProfile(nodes: readonly Profiler.ProfileNode[]): LoopAc
   const stacks = found
     .filter(({ name }) => !notFunctions.has(name))
     .sort((a, b) => b.hits - a.hits)
-    .slice(0, stackCountMax)
+    .slice(0, STACKS_MAX)
     .map(({ node, hits }) => ({ share: hits / total, frames: framesOf(node, callers) }));
   return { busyShare: total === 0 ? 0 : 1 - idle / total, stacks };
 }
@@ -63,7 +63,7 @@ function framesOf(
 ): string[] {
   const frames: string[] = [];
   let node: Profiler.ProfileNode | undefined = innermost;
-  while (node !== undefined && frames.length < frameCountMax) {
+  while (node !== undefined && frames.length < FRAMES_MAX) {
     if (!notFunctions.has(node.callFrame.functionName)) frames.push(formatFrame(node.callFrame));
     node = callers.get(node.id);
   }

@@ -5,13 +5,13 @@
 import { watchEventLoop } from "./busy-stacks.ts";
 
 /** Milliseconds for which the event loop is sampled. */
-const watchedMs = 1000;
+const WATCHED_MS = 1000;
 
-const MiB = 1024 * 1024;
+const MIB = 1024 * 1024;
 
 /** Returns the diagnosis as text, after a second of sampling. */
 export async function diagnose(describeServer: () => string): Promise<string> {
-  const { busyShare, stacks } = await watchEventLoop(watchedMs);
+  const { busyShare, stacks } = await watchEventLoop(WATCHED_MS);
   const { rss, heapUsed, external } = process.memoryUsage();
   const parts = { resident: rss, heap: heapUsed, external };
   const memory = Object.entries(parts).map(([name, bytes]) => `${formatMiB(bytes)} ${name}`);
@@ -19,7 +19,7 @@ export async function diagnose(describeServer: () => string): Promise<string> {
   const server = describeServer().trimEnd();
   return [
     `Diagnosis of process ${process.pid}, Node.js ${process.version}, up ${uptime} s`,
-    `Event loop: busy ${formatShare(busyShare)} of the last ${watchedMs} ms`,
+    `Event loop: busy ${formatShare(busyShare)} of the last ${WATCHED_MS} ms`,
     ...stacks.flatMap(({ share, frames }) => [
       `  ${formatShare(share)} in`,
       ...frames.map((frame) => `    at ${frame}`),
@@ -39,7 +39,7 @@ function countNames(names: readonly string[]): string {
 }
 
 function formatMiB(bytes: number): string {
-  return `${Math.round(bytes / MiB)} MiB`;
+  return `${Math.round(bytes / MIB)} MiB`;
 }
 
 function formatShare(share: number): string {

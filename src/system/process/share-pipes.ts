@@ -24,7 +24,10 @@ export function sharePipes(): SharedPipes {
   return {
     neverBlock: () => (mayBlock = false),
     // No other reader can use that pipe, and Node's own stream takes no thread from a server.
-    onStdinEnd: (handler) => (nodeStdin?.get?.() as Readable).once("close", handler).resume(),
+    onStdinEnd: (handler) => {
+      const stdin = nodeStdin?.get?.() as Readable;
+      stdin.once("close", handler).resume();
+    },
   };
 }
 

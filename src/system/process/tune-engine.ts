@@ -2,17 +2,17 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { onCollections } from "./collections.ts";
 
-const MiB = 1024 * 1024;
+const MIB = 1024 * 1024;
 /** By how many percent the heap may grow between two full collections. */
 const Growth = { byEngine: 0, tight: 40, roomy: 100, forBuffers: 300 } as const;
 /** Milliseconds between two checks of the heap. */
-const checkEveryMs = 2000;
+const CHECK_EVERY_MS = 2000;
 /** Only large values cause so many full collections of a small heap between two checks. */
 const FULL_COLLECTIONS_MAX = 2;
 /** How full the young generation is when it is collected, in percent. The most is V8's default. */
 const Trigger = { least: 4, most: 80, step: 10 } as const;
 /** Moving so much to the old generation takes a young collection about 4 ms. */
-const PROMOTED_BYTES_MAX = MiB;
+const PROMOTED_BYTES_MAX = MIB;
 
 interface HeapUse {
   readonly usedBytes: number;
@@ -39,8 +39,8 @@ export function tuneEngine(): void {
  * buffers count against that, so large values would cause several collections a second.
  */
 export function chooseGrowthPercent(percent: number, heap: HeapUse): number {
-  if (heap.usedBytes >= 128 * MiB) return Growth.tight;
-  if (heap.usedBytes >= 48 * MiB || heap.limitBytes < 512 * MiB) return Growth.byEngine;
+  if (heap.usedBytes >= 128 * MIB) return Growth.tight;
+  if (heap.usedBytes >= 48 * MIB || heap.limitBytes < 512 * MIB) return Growth.byEngine;
   const countMax = percent === Growth.forBuffers ? 0 : FULL_COLLECTIONS_MAX;
   return heap.fullCollections > countMax ? Growth.forBuffers : Growth.roomy;
 }
@@ -59,7 +59,7 @@ function controlHeapGrowth(): void {
     if (next !== percent) setFlagsFromString(`--heap-growing-percent=${next}`);
     percent = next;
     if (percent === Growth.tight) clearInterval(timer);
-  }, checkEveryMs);
+  }, CHECK_EVERY_MS);
   timer.unref();
 }
 

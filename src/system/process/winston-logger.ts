@@ -53,7 +53,7 @@ export function createWinstonLogger(options: LoggerOptions): ClosableLogger {
   return { ...adapt(winston, {}), close: () => Promise.race([finish(), delay(CLOSE_MS_MAX)]) };
 }
 
-/* eslint-disable @typescript-eslint/no-unsafe-class-instance-assignment -- winston declares what
+/* oxlint-disable typescript/no-unsafe-class-instance-assignment -- winston declares what
    its constructors create as interfaces, not as the class that it asks for */
 function transportTo(sink: RotatingFile | StreamLog): NonNullable<WinstonOptions["transports"]> {
   const write = (line: string, _encoding: string, done: () => void): void => {
@@ -62,7 +62,7 @@ function transportTo(sink: RotatingFile | StreamLog): NonNullable<WinstonOptions
   };
   return new transports.Stream({ stream: new Writable({ decodeStrings: false, write }) });
 }
-/* eslint-enable @typescript-eslint/no-unsafe-class-instance-assignment */
+/* oxlint-enable typescript/no-unsafe-class-instance-assignment */
 
 function adapt(winston: WinstonLogger, bound: LogFields): Logger {
   // Keeps the fields apart from winston's own properties, which they could otherwise replace.

@@ -204,7 +204,8 @@ test("members that the operator itself stops cause no warnings", async () => {
 
 function messageOf(type: string): string {
   const status = world.ensemble()["status"] as
-    { conditions?: { type: string; message: string }[] } | undefined;
+    | { conditions?: { type: string; message: string }[] }
+    | undefined;
   return status?.conditions?.find((condition) => condition.type === type)?.message ?? "";
 }
 

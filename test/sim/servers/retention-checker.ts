@@ -14,7 +14,8 @@ const OUTAGE_MS_MAX = 2_500;
 export class RetentionChecker {
   readonly #server: RequestProcessor;
   #served:
-    { readonly epoch: number; readonly tree: DataTree; readonly isResumable: boolean } | undefined;
+    | { readonly epoch: number; readonly tree: DataTree; readonly isResumable: boolean }
+    | undefined;
   #lostAtMs: number | undefined;
   /** The connections that were closed because the role changed. */
   #closed: ClientConnection[] = [];

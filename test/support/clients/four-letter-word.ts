@@ -57,5 +57,6 @@ export async function askServerMode(host: string, port: number): Promise<ServerM
     return undefined;
   }
   return /^Mode: (standalone|leader|follower|observer|read-only)$/m.exec(answer)?.[1] as
-    ServerMode | undefined;
+    | ServerMode
+    | undefined;
 }

@@ -4,7 +4,7 @@ import DefaultTheme from "vitepress/theme";
 import { MermaidDiagram } from "./mermaid-diagram.ts";
 import "./style.css";
 
-// eslint-disable-next-line no-restricted-syntax -- VitePress reads the default export
+// oxlint-disable-next-line eslint-js/no-restricted-syntax -- VitePress reads the default export
 export default {
   extends: DefaultTheme,
   enhanceApp: ({ app }) => void app.component("MermaidDiagram", MermaidDiagram),

@@ -354,7 +354,8 @@ export class FakeCluster {
 
   #followRestore(ensemble: string, sid: number, pod: Stored): void {
     const data = this.#server.get("configmaps", `${ensemble}-config`)?.["data"] as
-      { staging?: string; switch?: string } | undefined;
+      | { staging?: string; switch?: string }
+      | undefined;
     const members = this.#members(ensemble);
     if (data?.switch !== undefined) {
       members.switchOver(sid, this.#settingsOf(ensemble, pod));
@@ -366,7 +367,8 @@ export class FakeCluster {
 
   #settingsOf(ensemble: string, pod: Stored) {
     const data = this.#server.get("configmaps", `${ensemble}-config`)?.["data"] as
-      { "zoo.cfg": string; founders?: string; recovery?: string; verdict?: string } | undefined;
+      | { "zoo.cfg": string; founders?: string; recovery?: string; verdict?: string }
+      | undefined;
     const uid = /^ensemble\.id=(.*)$/m.exec(data?.["zoo.cfg"] ?? "")?.[1] ?? "";
     const founders = data?.founders?.split(",").map(Number) ?? [];
     const { volumes = [] } = pod["spec"] as { volumes?: { secret?: { secretName: string } }[] };

@@ -154,7 +154,8 @@ export class World {
   /** Returns `status/reason` of a condition, or an empty text if it is missing. */
   condition(type: string, name = "zk"): string {
     const status = this.server.get("ensembles", name)?.["status"] as
-      { conditions?: { type: string; status: string; reason: string }[] } | undefined;
+      | { conditions?: { type: string; status: string; reason: string }[] }
+      | undefined;
     const found = status?.conditions?.find((condition) => condition.type === type);
     return found === undefined ? "" : `${found.status}/${found.reason}`;
   }
