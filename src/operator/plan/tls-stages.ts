@@ -32,21 +32,22 @@ export function planTlsBootstrap(view: EnsembleView): EnsembleStep | null {
 
 function firstStage(view: EnsembleView, wanted: WantedTls): Pick<TlsStatus, "enabled" | "stage"> {
   const { asked, preset } = wanted;
+  // Marked volumes show that the import has ended, under a former object.
+  const claims = view.observed.members.flatMap((member) => member.claims);
+  const isResumed = claims.some(({ ensembleUid }) => ensembleUid !== null);
+  const isImporting = view.wanted.import !== null && !isResumed;
   const pods = view.observed.members.flatMap(({ pod }) => pod ?? []);
   const kept = pods.filter(({ state }) => state !== "terminating");
   if (kept.length > 0) {
     // Pods of a former object: the stage must be a neighbour of any that they may be in.
     const count = kept.filter(({ hasCertificates }) => hasCertificates).length;
-    const isComplete = count === kept.length && view.wanted.import === null;
+    const isComplete = count === kept.length && !isImporting;
     const stage = count === 0 ? "Off" : isComplete ? "Dialling" : "Accepting";
     return { enabled: asked ?? count > 0, stage };
   }
-  // Marked volumes show that the import has ended, under a former object.
-  const claims = view.observed.members.flatMap((member) => member.claims);
-  const isResumed = wanted.followsImport === true && claims.some((one) => one.ensembleUid !== null);
-  const enabled = asked ?? (preset === "on" || isResumed);
+  const enabled = asked ?? (preset === "on" || (wanted.followsImport === true && isResumed));
   if (!enabled) return { enabled, stage: "Off" };
-  return { enabled, stage: view.wanted.import === null ? "Required" : "Accepting" };
+  return { enabled, stage: isImporting ? "Accepting" : "Required" };
 }
 
 /** Returns the next step of a running ensemble; null if it has the TLS that it should have. */

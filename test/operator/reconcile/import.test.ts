@@ -211,7 +211,7 @@ test("an import that is recreated over its volumes starts with TLS", async () =>
   for (const sid of [1, 2, 3]) world.members().stop(sid);
   await world.recreate();
   await world.until(() => statusOf(world)?.["tls"] !== undefined);
-  expect(statusOf(world)["tls"]).toMatchObject({ enabled: true });
+  expect(statusOf(world)["tls"]).toMatchObject({ enabled: true, stage: "Required" });
   await world.until(() => world.condition("TlsInSync") === "True/InSync");
 });
 
