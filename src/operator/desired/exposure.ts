@@ -1,6 +1,8 @@
 /** The Services that are reachable from outside the cluster, and what guards them. */
 import type { Ensemble } from "../api/ensemble.ts";
+import type { ClientTlsRules } from "../api/spec-schema.ts";
 import { requiredSchemesOf } from "../login-settings.ts";
+import { dialsTls } from "./tls.ts";
 
 export interface ExposedService {
   /** Its field in `spec.service`. */
@@ -27,9 +29,9 @@ export function exposedServices(ensemble: Ensemble): ExposedService[] {
 }
 
 function guardOf(ensemble: Ensemble, field: ExposedService["field"]): ExposedService["guard"] {
-  if (requiresAuthentication(ensemble)) return "authentication";
   const { enabled, clients } = ensemble.spec.networkPolicy;
-  return enabled && clients.length > 0 && canKeepSources(ensemble, field) ? "policy" : null;
+  if (enabled && clients.length > 0 && canKeepSources(ensemble, field)) return "policy";
+  return requiresAuthentication(ensemble) ? "authentication" : null;
 }
 
 /**
@@ -53,9 +55,18 @@ export function hasDefaultClients({ spec, status }: Ensemble): boolean {
   return enabled && clients.length === 0 && isNew;
 }
 
-/** Whether the spec admits only clients with a certificate or a verified login. */
-export function requiresAuthentication({ spec: { config, tls } }: Ensemble): boolean {
-  const schemes = requiredSchemesOf(config);
+/**
+ * Whether the members' settings admit only clients with a certificate or a verified login. Once an
+ * ensemble has begun, its TLS follows the status, which may wait for a Secret or an import.
+ */
+export function requiresAuthentication(ensemble: Ensemble): boolean {
+  const { spec, status } = ensemble;
+  const schemes = requiredSchemesOf(spec.config);
   if (schemes.length > 0 && !schemes.some((one) => UNVERIFIED_SCHEMES.includes(one))) return true;
-  return tls.client?.clientAuthentication === "Need" && !tls.client.plaintext;
+  if (!needsClientCertificate(spec.tls.client)) return false;
+  return status?.phase === undefined || (dialsTls(ensemble) && needsClientCertificate(status.tls));
+}
+
+export function needsClientCertificate(rules: ClientTlsRules | undefined): boolean {
+  return rules?.clientAuthentication === "Need" && !rules.plaintext;
 }

@@ -65,6 +65,43 @@ test("a guard cannot be removed from an external Service", () => {
   expect(problemsOf({ service: { external: BALANCER } }, { acceptedSpec })).toHaveLength(1);
 });
 
+const NEEDED = { enabled: true, stage: "Required", clientAuthentication: "Need", plaintext: false };
+const LOGIN = enforcing("super");
+
+/** Returns the status of three members that run with `spec`. */
+const running = (spec: object, more: object = {}) => ({
+  ...NEW,
+  ...{ phase: "Running", replicas: 3, updatedReplicas: 3, acceptedSpec: JSON.stringify(spec) },
+  ...more,
+});
+
+test.for(WAYS)("a $type in service.$field waits until members authenticate", ({ service }) => {
+  const pending: [spec: object, status: object][] = [
+    [LOGIN, running({})],
+    [LOGIN, running(LOGIN, { updatedReplicas: 2 })],
+    [MUTUAL, running({})],
+    [MUTUAL, running(MUTUAL, { tls: { ...NEEDED, plaintext: true } })],
+    [MUTUAL, running(MUTUAL, { tls: { ...NEEDED, stage: "Accepting" } })],
+    [MUTUAL, running(MUTUAL, { tls: NEEDED, updatedReplicas: 2 })],
+    [MUTUAL, running({ ...LOGIN, service })],
+    [MUTUAL, { ...NEW, phase: "Importing", tls: { ...NEEDED, stage: "Accepting" } }],
+  ];
+  for (const [spec, status] of pending)
+    expect(problemsOf({ ...spec, service }, status).join()).toContain("leave it out until");
+  const guarded: [spec: object, status: object][] = [
+    [LOGIN, running(LOGIN)],
+    [MUTUAL, running(MUTUAL, { tls: NEEDED })],
+    [MUTUAL, { ...NEW, phase: "Forming", tls: NEEDED }],
+    [LOGIN, running({ ...LOGIN, service }, { updatedReplicas: 0 })],
+    [LOGIN, running({ service })],
+    [{ ...LOGIN, ...POLICY }, running({})],
+    [{ ...LOGIN, ...POLICY }, running({ ...POLICY, service })],
+  ];
+  for (const [spec, status] of guarded)
+    expect(problemsOf({ ...spec, service }, status)).toEqual([]);
+  expect(problemsOf({ service }, running({ ...LOGIN, service }))).toHaveLength(1);
+});
+
 test("a policy does not guard an older client Service, which hides the clients' addresses", () => {
   const [problem] = problemsOf({ ...POLICY, service: { client: NODE_PORT } }, OLD);
   expect(problem).toMatch(/data\. Require client authentication/u);
@@ -89,6 +126,7 @@ test.for<[string, object, object, object[] | null, string?]>([
   ["a NodePort", { ...POLICY, service: { client: NODE_PORT } }, NEW, [BLOCK], "Local"],
   ["an older NodePort", { ...POLICY, service: { client: NODE_PORT } }, OLD, [BLOCK]],
   ["a NodePort with mutual TLS", { ...MUTUAL, service: { client: NODE_PORT } }, NEW, null],
+  ["one with both", { ...LOGIN, ...POLICY, service: { client: NODE_PORT } }, NEW, [BLOCK], "Local"],
 ])("the clients of %s", ([, spec, status, peers, trafficPolicy]) => {
   const owner = ownerWith(spec, status);
   expect(clientPeers(owner.ensemble)).toEqual(peers);

@@ -105,6 +105,40 @@ test("an ensemble heals while an open Service is refused", SLOW, async () => {
   expect(world.server.get("services", "zk-0-external")).toBeUndefined();
 });
 
+test("a Service that relies on certificates appears after the last restart", SLOW, async () => {
+  await start({ replicas: 3, tls: {} });
+  await settle("True/Restricted");
+  const podUids = () => world.server.all("pods").map(({ metadata }) => metadata.uid);
+  const plain = podUids();
+  world.apply({ tls: { client: {} } });
+  await world.until(() => status().acceptedSpec?.includes('"client":{') === true);
+  world.apply(OPEN_SERVICE);
+  await world.until(() => world.server.get("services", "zk-0-external") !== undefined);
+  expect(podUids().filter((uid) => plain.includes(uid))).toEqual([]);
+  await settle("True/Authenticated");
+});
+
+test("certificates that wait for their Secret are not reported as a guard", async () => {
+  await start();
+  await settle("True/Restricted");
+  const tls = { client: { secretName: "missing" } };
+  world.apply({ networkPolicy: { enabled: false }, tls });
+  await world.until(() => world.condition("AccessRestricted") !== "True/Restricted");
+  expect(world.condition("AccessRestricted")).toBe("False/OpenToCluster");
+});
+
+test("an external Service waits for the policy that guards it", async () => {
+  await start({ ...OPEN_SERVICE, networkPolicy: { clients: [{ ipBlock: { cidr: "typo" } }] } });
+  const refusal = { code: 422, reason: "Invalid", message: "not a valid CIDR" };
+  world.server.refuses = ({ path, body }) =>
+    path.includes("networkpolicies") && JSON.stringify(body).includes("typo") ? refusal : null;
+  await settle("Unknown/NotApplied");
+  expect(world.server.get("services", "zk")).toBeDefined();
+  expect(world.server.get("services", "zk-0-external")).toBeUndefined();
+  world.apply({ networkPolicy: { clients: [{ ipBlock: { cidr: "192.0.2.0/24" } }] } });
+  await world.until(() => world.server.get("services", "zk-0-external") !== undefined);
+});
+
 test("the condition names the peers, whatever their form", SLOW, async () => {
   await start();
   const named = { matchLabels: { "kubernetes.io/metadata.name": "shop" } };
@@ -127,9 +161,14 @@ test("the condition names the peers, whatever their form", SLOW, async () => {
     [{ ...admitting(block("0.0.0.0/0")), ...OPEN_SERVICE }, "False/OpenExternally", "anybody"],
     [
       {
-        networkPolicy: {},
+        ...admitting(block("192.0.2.0/24")),
         config: { "enforce.auth.enabled": true, "enforce.auth.schemes": "super" },
       },
+      "True/Restricted",
+      "Authenticated clients from 192.0.2.0/24",
+    ],
+    [
+      { networkPolicy: {} },
       "True/Authenticated",
       "Authenticated clients from all namespaces and addresses",
     ],

@@ -3,11 +3,13 @@
  * budget, the marks on pods, and the objects for the Prometheus operator. Nothing waits for them.
  * If one cannot be created or changed, the operator reports that and tries again later.
  */
-import { ENDPOINT_SLICE, KubeError, SECRET, type KubeObject } from "../../../kube/index.ts";
-import type { EventRecorder, KubeClient, Manifest } from "../../../kube/index.ts";
+import { ENDPOINT_SLICE, KubeError, NETWORK_POLICY, SECRET } from "../../../kube/index.ts";
+import type { EventRecorder, KubeClient, KubeObject, Manifest } from "../../../kube/index.ts";
 import type { Timers } from "../../../system/index.ts";
+import type { Ensemble } from "../../api/index.ts";
 import { buildPodAliases, isForPodAliases } from "../../desired/aliases.ts";
 import { addedMetadata } from "../../desired/child.ts";
+import { exposedServices } from "../../desired/exposure.ts";
 import { adminSecretName, adminStateName } from "../../desired/identity.ts";
 import { memberTenantsName } from "../../desired/tenancy.ts";
 import { memberTlsName, needsCertificates, ownCaName } from "../../desired/tls.ts";
@@ -82,9 +84,13 @@ async function findWrites(
   const { wanted, surplus } = observation.compared;
   const owner = { ensemble, uid: object.metadata.uid };
   const tools = { client: options.client, applied: memory.applied };
-  const updates = wanted
-    .filter((one) => !isRequired(one, ensemble) && !tools.applied.isApplied(one, liveOf(live, one)))
-    .map((child): Write => [child, () => putChild(child, liveOf(live, child), tools)]);
+  const outdated = wanted.filter(
+    (one) => !isRequired(one, ensemble) && !tools.applied.isApplied(one, liveOf(live, one)),
+  );
+  const updates = withoutUnguarded(outdated, ensemble).map((child): Write => [
+    child,
+    () => putChild(child, liveOf(live, child), tools),
+  ]);
   const removals = surplus.map((child): Write => [child, () => deleteChild(child, tools)]);
   const unwatched = [...buildMonitoring(owner), ...buildSlices(observation)];
   const hasSlice =
@@ -114,6 +120,21 @@ async function findWrites(
   const labellings = unlabelled.map((one): Write => [{ ...one, added }, () => label(one)]);
   if (unlabelled.length === 0) memory.labelledWith = JSON.stringify(added);
   return [...updates, ...removals, ...reports, ...labellings];
+}
+
+/** External Services wait for the NetworkPolicy that guards them, which Kubernetes may reject. */
+function withoutUnguarded(outdated: Manifest[], ensemble: Ensemble): Manifest[] {
+  const needsPolicy = exposedServices(ensemble).some(({ guard }) => guard === "policy");
+  const lacksPolicy = outdated.some(
+    ({ kind, metadata }) =>
+      kind === NETWORK_POLICY.kind && metadata.name === ensemble.metadata.name,
+  );
+  return needsPolicy && lacksPolicy ? outdated.filter((one) => !isExternalService(one)) : outdated;
+}
+
+function isExternalService({ kind, spec }: Manifest): boolean {
+  const { type = "ClusterIP" } = (spec ?? {}) as { readonly type?: string };
+  return kind === "Service" && type !== "ClusterIP";
 }
 
 /** Returns the operator's Secrets, unless they are known to have the wanted `commonMetadata`. */

@@ -106,7 +106,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
     ...(recorded.saslStep === undefined ? {} : { quorumSaslStep: recorded.saslStep }),
     ...observation.compared.connection,
     ...counts,
-    updatedReplicas: countUpdated(observed),
+    updatedReplicas: countUpdated(observed, parts.step),
     ...recordTimes(ensemble.status, view, parts.step, context.now),
     selector: Object.entries(componentLabels(ensemble, "member"))
       .map(([key, value]) => `${key}=${value}`)
@@ -192,8 +192,9 @@ function buildUpgrade(
   });
 }
 
-function countUpdated({ children, members }: EnsembleObserved): number {
-  if (!children.isCurrent || !children.isSettled) return 0;
+function countUpdated({ children, members }: EnsembleObserved, { action }: EnsembleStep): number {
+  // The children were compared with the record before this step.
+  if (!children.isCurrent || !children.isSettled || action.kind === "recordTls") return 0;
   const voters = members.filter(({ sid }) => componentOf(sid) === "members");
   return voters.filter(({ pod }) => pod?.isCurrent === true && pod.isReady).length;
 }
