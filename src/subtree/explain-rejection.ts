@@ -37,11 +37,6 @@ export function explainRejection(
       const message = `Cannot import '${path}': a quota is used up, or the servers' memory`;
       return new SubtreeError("quota", message, { cause: error, advice: AGAIN });
     }
-    case "unimplemented": {
-      const advice = "start all servers with -Dzookeeper.extendedTypesEnabled=true";
-      const message = `Cannot import '${path}': TTL znodes are disabled on the servers`;
-      return new SubtreeError("unsupported", `${message}: ${advice}`, { cause: error });
-    }
     case "invalidAcl": {
       const list = aclAt(subtree, root, path) ?? "its ACL";
       const message = `Cannot import '${path}': the servers reject an identity in ${list}`;
@@ -51,6 +46,16 @@ export function explainRejection(
     default:
       return error;
   }
+}
+
+/** Servers call a TTL unimplemented unless it is enabled. Other writes lack no such setting. */
+export function explainTtl(error: unknown, ops: readonly TransactionOp[]): unknown {
+  if (!(error instanceof ZkError) || error.code !== "unimplemented") return error;
+  const op = ops.find(({ type, path }) => type === "create" && path === error.path);
+  if (op?.type !== "create" || op.ttlMs === undefined) return error;
+  const advice = "start all servers with -Dzookeeper.extendedTypesEnabled=true";
+  const message = `Cannot import '${op.path}': TTL znodes are disabled on the servers`;
+  return new SubtreeError("unsupported", `${message}: ${advice}`, { cause: error });
 }
 
 /** Servers close the connection at a request that is larger than they accept. */

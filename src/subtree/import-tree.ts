@@ -5,7 +5,7 @@
  */
 import { hasCode, type EnsembleClient, type TransactionOp } from "../client/index.ts";
 import { counterOf, isZooKeeperPath, parentPath } from "../wire/index.ts";
-import { conflictError, explainRejection, explainSize } from "./explain-rejection.ts";
+import { conflictError, explainRejection, explainSize, explainTtl } from "./explain-rejection.ts";
 import { batchSteps, sizeOf, type Batch } from "./plan-batches.ts";
 import { ImportPlanner, type ImportOptions, type ImportPlan } from "./plan-import.ts";
 import { growthOf, type ImportStep } from "./plan-steps.ts";
@@ -197,7 +197,7 @@ async function send(target: Target, batch: Batch, commit: SubtreeImport["commit"
     try {
       await (commit?.(batch.ops) ?? target.client.multi(batch.ops));
     } catch (error) {
-      throw explainSize(error, batch.ops);
+      throw explainSize(explainTtl(error, batch.ops), batch.ops);
     }
     return;
   }

@@ -1,12 +1,13 @@
 /** The rules for writing a subtree, each in the case that needs it, and what a mirror costs. */
 import { describe, expect, test } from "vitest";
 import { registerSubtree } from "../../src/cli/index.ts";
-import { ZkError, digestAcl, type EnsembleClient } from "../../src/client/index.ts";
-import { Perms, counterOf, openAcl } from "../../src/wire/index.ts";
+import { MultiError, ZkError, digestAcl, type EnsembleClient } from "../../src/client/index.ts";
+import { ErrorCode, Perms, counterOf, openAcl } from "../../src/wire/index.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { Server, TOOLS, runInShell, type Intercept, type Write } from "./support/copy-tools.ts";
+import { startLeader } from "./support/in-process-server.ts";
 import { Site, identity, mirrorOnce, soon, startMirror } from "./support/mirror-site.ts";
 
 const mine = [digestAcl("me", "secret")];
@@ -496,4 +497,30 @@ test("a mirror counts the target's missing parents, and creates none if they do 
   await source.admin.delete("/shop/a/b/app/n0");
   await TOOLS.mirror(job);
   expect(await target.nodes("/shop")).toHaveLength(6);
+});
+
+describe("an import that the servers do not support", () => {
+  const ttl = { mode: "persistentWithTtl", ttlMs: 3_600_000 } as const;
+
+  test("names the setting for a TTL znode", async () => {
+    const source = await Server.start();
+    const address = `127.0.0.1:${await startLeader("admin.enableServer=false")}`;
+    const file = `${temporaryFolder()}/app.jsonl`;
+    await source.admin.create("/app/lease", "", { ...ttl, parents: "persistent" });
+    await runCommands([registerSubtree], ["export", "/app", "-s", source.address, "-o", file]);
+    const { error } = await runCommands([registerSubtree], ["import", file, "-s", address]);
+    expect(String(error)).toMatch(/'\/app\/lease': TTL znodes are disabled.*extendedTypesEnabled/u);
+  });
+
+  test("does not blame TTLs for another znode of the transaction", async () => {
+    const [source, target] = [await Server.start(), await Server.start()];
+    await source.admin.create("/app", "", { mode: "container" });
+    await source.admin.create("/app/lease", "", ttl);
+    const intercept: Intercept = (writes) => {
+      const paths = writes.map(({ path }) => path);
+      return Promise.reject(new MultiError([ErrorCode.unimplemented], paths));
+    };
+    const importing = TOOLS.import({ source, target, root: "/app", user: null, intercept });
+    await expect(importing).rejects.toThrow("'/app': the server does not support this operation");
+  });
 });
