@@ -86,13 +86,13 @@ test.each([{ allowsOpen: true }, { acl: openAcl }])("a mirror opens with %j", as
   await expectAcls("/shop/app", openAcl);
 });
 
-test("the mirrors' state directory gets the root's ACL only if ACLs are inherited", async () => {
+test("the mirrors' state directory gets the ACL of a restricted root", async () => {
   await mirrorOnce(source, target, { target: target.end("/shop/app") });
   expect(await target.acl("/ensemble-mirror")).toEqual(readable);
   expect(await target.acl("/ensemble-mirror/%2Fshop%2Fapp/switch")).toEqual(readable);
   await source.client.setAcl("/", readable);
   await mirrorOnce(source, source, { target: source.end("/copy") });
-  expect(await source.acl("/ensemble-mirror")).toEqual(openAcl);
+  expect(await source.acl("/ensemble-mirror")).toEqual(readable);
 });
 
 test.each(["--delete-extra", "--only-missing"])(
@@ -142,12 +142,20 @@ test.each(["/shop", "/shop/x/app"])(
   "a mirror to %s warns if it creates the listed znode",
   async (to) => {
     await target.client.delete("/shop");
+    await target.client.setAcl("/", openAcl);
     const { events } = await mirrorOnce(source, target, { target: target.end(to) });
     expect(events.filter((event) => "path" in event)).toEqual([
       { event: "exposed", path: "/shop" },
     ]);
   },
 );
+
+test("a listed znode that a mirror creates as a parent gets the ACL above it", async () => {
+  await target.client.delete("/shop");
+  await mirrorOnce(source, target, { target: target.end("/shop/x/app") });
+  expect(await target.acl("/shop")).toEqual(readable);
+  await expectAcls("/shop/x/app", readable);
+});
 
 test("an import names the missing ADMIN permission", async () => {
   await target.client.setAcl(

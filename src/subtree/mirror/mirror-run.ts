@@ -7,8 +7,7 @@ import { messageOf } from "../../base/index.ts";
 import { hasCode, type ChangeSet, type WatchEventType, type Watcher } from "../../client/index.ts";
 import { withStoredOwner } from "../../client/index.ts";
 import { Lock, orNull, pauseBeforeRetry, unlessAborted, type Hold } from "../../recipes/index.ts";
-import { openAcl } from "../../wire/index.ts";
-import { Target } from "../rules/index.ts";
+import { Target, lastingAcl } from "../rules/index.ts";
 import { subpathIn } from "../subtree-format.ts";
 import { checkRoom } from "./check-room.ts";
 import { Copier, type CopierParts } from "./copier.ts";
@@ -19,7 +18,7 @@ import type { MirrorOptions, Sides } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
 import { checkOrigin, readOrigin } from "./origin.ts";
 import { PairReader } from "./pair-reader.ts";
-import { missingParents, prepareTarget } from "./prepare-target.ts";
+import { missingParents, parentAcl, prepareTarget } from "./prepare-target.ts";
 import { QuietCheck } from "./quiet-check.ts";
 import { Replay } from "./replay.ts";
 import { refuseReverseMirror } from "./reverse-mirror.ts";
@@ -132,7 +131,7 @@ export class MirrorRun {
   async #claimTarget(target: Target, origin: Origin): Promise<Fence> {
     const { source } = this.#sides;
     const options = this.#options;
-    const state = await prepareTarget(this.#sides, origin, async () => {
+    const state = await prepareTarget({ source, target }, origin, async () => {
       if (origin.isWhole) await refuseReverseMirror(this.#sides);
       const reader = new PairReader({ source, target }, null, options, this.#status);
       const parts = { target, reader, options, ending: this.#ending };
@@ -259,13 +258,9 @@ export class MirrorRun {
   }
 
   async #copyAll(parts: CopierParts, copier: Copier): Promise<void> {
-    const { reader, target, ending } = parts;
+    const { reader } = parts;
     const lastLeaf = (reader.postponed = await this.#checkRoom(parts));
-    for (const path of await missingParents(target)) {
-      await reader.storedAcls([{ path, acl: openAcl }]);
-      ending.signal.throwIfAborted();
-      await orNull(target.client.create(path, ""), "nodeExists");
-    }
+    await this.#createParents(parts);
     await new Scan(parts, copier, "first").run();
     copier.begin();
     if (lastLeaf === null) return;
@@ -275,6 +270,17 @@ export class MirrorRun {
     // It may have got children meanwhile, and a copy from another process.
     copier.markRecursive(lastLeaf);
     copier.add(lastLeaf);
+  }
+
+  async #createParents({ reader, target, options, ending }: CopierParts): Promise<void> {
+    const { client, root } = this.#sides.source;
+    for (const path of await missingParents(target)) {
+      const rootAcl = options.acl ?? lastingAcl((await client.getAcl(root)).acl);
+      const acl = await parentAcl(target, path, rootAcl);
+      await reader.storedAcls([{ path, acl }]);
+      ending.signal.throwIfAborted();
+      await orNull(target.client.create(path, "", { acl }), "nodeExists");
+    }
   }
 
   async #checkRoom(parts: CopierParts): Promise<string | null> {

@@ -2,8 +2,9 @@
 import { randomUUID } from "node:crypto";
 import { hasCode } from "../../client/index.ts";
 import { childrenOf } from "../../recipes/index.ts";
-import { parentPath } from "../../wire/index.ts";
-import { hasNode } from "../read-subtree.ts";
+import { openAcl, parentPath, type Acl } from "../../wire/index.ts";
+import { hasNode, isHidden } from "../read-subtree.ts";
+import { FILL_PERMS, opens, type Target } from "../rules/index.ts";
 import { overlap } from "../subtree-format.ts";
 import { MirrorError } from "./mirror-error.ts";
 import type { Side, Sides } from "./mirror-options.ts";
@@ -16,12 +17,12 @@ import { StoredState, ensureStatesPath, targetOf } from "./stored-state.ts";
  * @throws MirrorError `usage` for an overlap; `state` for a lack of permission.
  */
 export async function prepareTarget(
-  sides: Sides,
+  sides: Sides & { readonly target: Target },
   origin: Origin,
   checkNew: () => Promise<void>,
 ): Promise<StoredState> {
   const { source, target } = sides;
-  await ensureStatesPath(target.client).catch((error: unknown) => {
+  await ensureStatesPath(target).catch((error: unknown) => {
     if (!hasCode(error, "noAuth")) throw error;
     const why = "it needs the CREATE permission on '/', or a superuser if the target has closeRoot";
     const command = `ensemble shell create ${STATES_PATH} '' sasl:TENANT:cdr`;
@@ -56,6 +57,26 @@ export async function missingParents({ client, root }: Side): Promise<string[]> 
     paths.unshift(path);
   }
   return paths;
+}
+
+/**
+ * Returns the ACL of a missing parent. It decides who can delete and replace the copy, so it is
+ * that of the copy's root if that is less public, and otherwise that of the znode above.
+ */
+export async function parentAcl(
+  target: Target,
+  path: string,
+  rootAcl: readonly Acl[],
+): Promise<readonly Acl[]> {
+  const { writer } = target;
+  const withWriter = (acl: readonly Acl[]): readonly Acl[] =>
+    acl.length > 0 && writer.may(acl, FILL_PERMS) ? acl : [...acl, writer.entry];
+  const own = withWriter(rootAcl.filter((entry) => !isHidden(entry)));
+  const above = withWriter(await target.aclLike(parentPath(path)));
+  if (opens(own, above) && !opens(above, own)) return own;
+  // Servers that fill in the ACL above also know the entries that are hidden from this client.
+  const { kept } = await target.storedAcls([{ path, acl: openAcl }], { allowsOpen: false });
+  return kept.has(path) ? openAcl : above;
 }
 
 /** Addresses prove nothing, so this writes a node at the target and looks for it at the source. */

@@ -5,8 +5,8 @@ import type { EnsembleClient, ReadOptions, TransactionOp } from "../../client/in
 import { orNull } from "../../recipes/index.ts";
 import { publicPerms } from "../../tree/index.ts";
 import { Perms, openAcl, type Acl, type Stat } from "../../wire/index.ts";
-import { hasNode, isHidden } from "../read-subtree.ts";
-import { isProtected } from "../rules/index.ts";
+import { hasNode } from "../read-subtree.ts";
+import type { Target } from "../rules/index.ts";
 import { MirrorError } from "./mirror-error.ts";
 import type { Side } from "./mirror-options.ts";
 import { STATES_PATH, decodeStored, encodeStored } from "./state-format.ts";
@@ -40,21 +40,16 @@ export function targetOf(name: string): string | null {
 }
 
 /** Creates the parent of all states, unless it exists. */
-export async function ensureStatesPath(client: EnsembleClient): Promise<void> {
-  if (await hasNode(client, STATES_PATH)) return;
-  const acl = await protectedAcl(client, "/");
-  await createAll(
-    client,
-    [{ path: STATES_PATH, data: "" }],
-    acl ? [[...acl, ...creatorOnly], acl] : [openAcl],
-  );
+export async function ensureStatesPath(target: Target): Promise<void> {
+  if (await hasNode(target.client, STATES_PATH)) return;
+  await createAll(target.client, [{ path: STATES_PATH, data: "" }], await aclsBelow(target, "/"));
 }
 
-/** Returns the visible ACL of a node that restricts creation, if the ensemble inherits ACLs. */
-async function protectedAcl(client: EnsembleClient, path: string): Promise<Acl[] | null> {
-  if (!(await isProtected(client, "/"))) return null;
-  const acl = (await orNull(client.getAcl(path), "noAuth"))?.acl ?? creatorOnly;
-  return (publicPerms(acl) & Perms.create) === 0 ? acl.filter((one) => !isHidden(one)) : null;
+/** Returns the ACLs to try for a new child: open only if everybody may create one there. */
+async function aclsBelow(target: Target, parent: string): Promise<(readonly Acl[])[]> {
+  const acl = await target.aclLike(parent);
+  if ((publicPerms(acl) & Perms.create) !== 0) return [openAcl];
+  return [[...acl, target.writer.entry], acl];
 }
 
 /** Creates nodes, unless they exist, with the first ACL that is valid for this client. */
@@ -106,7 +101,7 @@ export class StoredState {
   }
 
   /** Opens the state, and creates it if needed. A client with an identity keeps others out. */
-  static async ensure(target: Side, origin: Origin): Promise<StoredState> {
+  static async ensure(target: Target, origin: Origin): Promise<StoredState> {
     const path = `${STATES_PATH}/${nameOf(target.root)}`;
     const progress = { process: "", caughtUpMs: null, problemCount: 0, problems: [] };
     const folders = Array.from({ length: FOLDER_COUNT }, (_, index) => `/receipts/${index}`);
@@ -116,8 +111,8 @@ export class StoredState {
       { path: `${path}/origin`, data: encodeStored(origin) },
       { path: `${path}/progress`, data: encodeStored(progress) },
     ];
-    const fallback = (await protectedAcl(target.client, STATES_PATH)) ?? openAcl;
-    await createAll(target.client, nodes, [creatorOnly, fallback]);
+    const fallbacks = await aclsBelow(target, STATES_PATH);
+    await createAll(target.client, nodes, [creatorOnly, ...fallbacks]);
     return StoredState.open(target);
   }
 

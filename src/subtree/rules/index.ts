@@ -12,7 +12,7 @@ export { targetRootOf } from "./chroot.ts";
 export { RAISE_MAX, planRaise, raiseOps } from "./counters.ts";
 export { Identity } from "./identity.ts";
 export { FILL_PERMS, interimAcl, isInterim, lastingAcl } from "./interim-acl.ts";
-export { describeExposed, isProtected, type AclChange, type AclsByPath } from "./protection.ts";
+export { describeExposed, opens, type AclChange, type AclsByPath } from "./protection.ts";
 export { checkQuota, checkResult, type Growth } from "./quota.ts";
 export { serverPathOf } from "./tenants.ts";
 export { AclReplaced, Target, type StoredAcls } from "./target.ts";

@@ -1,13 +1,14 @@
 /** The ensemble that a subtree is written to: what it will store, and what the writer may do. */
 import type { EnsembleClient } from "../../client/index.ts";
 import { orNull } from "../../recipes/index.ts";
-import type { Acl } from "../../wire/index.ts";
+import { Perms, type Acl } from "../../wire/index.ts";
 import { isHidden, retryRead } from "../read-subtree.ts";
 import { SubtreeError } from "../subtree-error.ts";
 import { formatEntry } from "../subtree-format.ts";
 import { Identity } from "./identity.ts";
+import { lastingAcl } from "./interim-acl.ts";
 import { isProtected, opens, protectAcls, type AclChange, type AclsByPath } from "./protection.ts";
-import { Tenants } from "./tenants.ts";
+import { Tenants, serverPathOf } from "./tenants.ts";
 
 /** The ACLs that replace those of a source, by path. */
 export interface StoredAcls {
@@ -90,6 +91,21 @@ export class Target {
     if (found?.stat.aversion !== stat.aversion || found.acl.some(isHidden)) return;
     if (this.writer.isStoredAs(acl, found.acl)) return;
     throw new AclReplaced(path, found.acl, await this.tenants.learn(path, acl, found.acl));
+  }
+
+  /**
+   * Returns an ACL that grants others no more than they have on a znode. It lacks the entries that
+   * this client cannot read, so it may have to be completed with the writer's.
+   */
+  async aclLike(path: string): Promise<readonly Acl[]> {
+    const reading = retryRead(() => this.client.getAcl(path));
+    const stored = lastingAcl((await orNull(reading, "noAuth"))?.acl ?? []);
+    const isClosed = this.tenants.isRootClosed && serverPathOf(this.client, path) === "/";
+    const acl = stored
+      .filter((entry) => !isHidden(entry))
+      .map(({ perms, id }) => ({ perms: isClosed ? perms & Perms.read : perms, id }));
+    // Servers take an empty ACL for an open one.
+    return acl.length > 0 ? acl : [this.writer.entry];
   }
 
   /** Whether the root is at, below or above a path whose ACLs are inherited. */

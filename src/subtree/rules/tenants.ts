@@ -25,6 +25,8 @@ export class Tenants {
   readonly #limitedPaths: string[] = [];
   /** Whether the subtree may belong to a tenant whose quota is not known. */
   hasUnreported = false;
+  /** Whether only superusers may change "/" and its list of children, whatever its ACL says. */
+  isRootClosed = false;
 
   private constructor(client: EnsembleClient) {
     this.#client = client;
@@ -36,6 +38,7 @@ export class Tenants {
     const options = { tls: tlsOf(client), timeoutMs: REPORT_TIMEOUT_MS };
     const answer = server && (await askServer(server, options));
     tenants.hasUnreported = answer?.ok !== true;
+    tenants.isRootClosed = answer?.ok === true && answer.value.isRootClosed;
     let mayHide = false;
     for (const report of answer?.ok === true ? answer.value.tenants : []) {
       const { name, path, state } = report;
