@@ -416,6 +416,21 @@ test("the command tells hidden changes from none", async () => {
   expect(await run.exit).toBe(0);
 });
 
+test("a second signal ends the command inside a snapshot that nobody reads", async () => {
+  const { address, client } = await start("4lw.commands.whitelist=*");
+  for (const name of ["a", "b", "c"]) await client.create(`/app/${name}`, "x".repeat(900_000));
+  const run = new CommandRun(temporaryFolder(), "changes", "/app", "-s", address, "--json");
+  onTestFinished(() => void run.child.stdout?.resume());
+  run.child.stdout?.once("data", () => run.child.stdout?.pause());
+  await run.match(/"isSnapshot":true/u);
+  run.child.kill("SIGTERM");
+  const metrics = () => askFourLetterWord("127.0.0.1", Number(address.split(":")[1]), "mntr");
+  await expect.poll(metrics).toMatch(/zk_global_sessions\t1\n/u);
+  expect([run.child.exitCode, run.child.signalCode]).toEqual([null, null]);
+  run.child.kill("SIGTERM");
+  await expect.poll(() => run.child.signalCode).toBe("SIGTERM");
+});
+
 test("a reader is limited apart from the watches of its identity, and shows in the metrics and in top", async () => {
   // The watch on the member list already reaches the limit.
   const { address, client } = await start(

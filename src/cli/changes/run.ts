@@ -2,6 +2,7 @@
 import { EnsembleError } from "../../base/index.ts";
 import { ZkError, combineChanges, hasCode, snapshotSink } from "../../client/index.ts";
 import { SortedRecords } from "../../system/index.ts";
+import { withLastWords } from "../../system/process/last-words.ts";
 import type { Change } from "../../wire/index.ts";
 import { connectByFlags, type ConnectFlags } from "../shared/access/connect.ts";
 import { readDuration, readZxid } from "../shared/option-values.ts";
@@ -66,8 +67,13 @@ export async function runChanges(
   } finally {
     unsubscribe();
     output.progress.end();
-    await client.close();
+    // Only a second signal truncates a change set, and the process then ends by it.
+    await withLastWords(
+      () => output.remark("Stopped: the output may be incomplete"),
+      async () => {
+        await client.close();
+        await Promise.race([untilStopped(deps), printing]);
+      },
+    );
   }
-  // Only a second signal truncates a change set.
-  await Promise.race([untilStopped(deps), printing]);
 }
