@@ -1,7 +1,7 @@
 /** Tells an archiver which base backups it must keep for `EnsembleBackup` objects. */
 import { familyOf, formatPins, type Pin } from "../../backup/index.ts";
 import { KubeError } from "../../kube/index.ts";
-import type { KubeObject, Manifest, ObjectCache } from "../../kube/index.ts";
+import type { KubeObject, Manifest } from "../../kube/index.ts";
 import type { BackupSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import { readAccepted, type Ensemble } from "../api/index.ts";
 import { buildPinsMap, formerArchives, withCommon } from "../desired/backup-children.ts";
@@ -15,7 +15,7 @@ import type { BackupTools } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
 import { BACKUP, STORE } from "./resources.ts";
 import { placeOfStore } from "./shared-history.ts";
-import { mayBeSamePlace } from "./store-place.ts";
+import { mayShareLocation } from "./store-place.ts";
 import { keyOfUnwatched, syncUnwatched } from "./unwatched-children.ts";
 
 type Schedule = BackupOwner<ScheduleSpec>;
@@ -50,7 +50,7 @@ export async function syncPins(
   return `${effect}, because ConfigMap ${map.metadata.name} cannot be written: ${failure}`;
 }
 
-function readIfValid(ensemble: KubeObject): Ensemble | undefined {
+export function readIfValid(ensemble: KubeObject): Ensemble | undefined {
   try {
     return readAccepted(ensemble);
   } catch (error) {
@@ -78,23 +78,36 @@ async function removePins(map: Manifest, tools: BackupTools): Promise<boolean> {
   }
 }
 
-/** Whether a backup is in the location, and in one of the histories, that a schedule prunes. */
-export function couldPruneBackup(
-  cache: ObjectCache,
+/**
+ * Whether a backup is in the location, and in one of the histories, that a schedule prunes. Without
+ * the Ensemble, those may be any. @throws KubeError
+ */
+export async function couldPruneBackup(
+  { cache, client }: BackupTools,
   schedule: Schedule,
-  ensemble: Ensemble,
-): boolean {
+  ensemble: Ensemble | undefined,
+): Promise<boolean> {
   const { namespace, spec } = schedule;
-  const families = [ensemble.status?.ensembleUid, ...formerArchives(spec, ensemble).map(familyOf)];
+  const families = ensemble && [
+    ensemble.status?.ensembleUid,
+    ...formerArchives(spec, ensemble).map(familyOf),
+  ];
   const place = placeOfStore(cache, namespace, spec.store);
-  return cache.inGroup(BACKUP, namespace).some((backup) => {
+  const stores = cache.inGroup(BACKUP, namespace).flatMap((backup) => {
     const pin = pinOf(backup, schedule);
-    if (pin === null) return false;
+    if (pin === null) return [];
     const own = readOwner<BackupSpec>(backup).spec;
-    if ("sinceMs" in pin) return own.ensemble === spec.ensemble;
-    const isHere = mayBeSamePlace(placeOfStore(cache, namespace, own.store), place);
-    return isHere && families.includes(familyOf(pin.history));
+    const isOfHistory =
+      "sinceMs" in pin
+        ? own.ensemble === spec.ensemble
+        : (families?.includes(familyOf(pin.history)) ?? true);
+    return isOfHistory ? [own.store] : [];
   });
+  for (const store of new Set(stores)) {
+    const its = placeOfStore(cache, namespace, store);
+    if (await mayShareLocation(client, namespace, [its, place])) return true;
+  }
+  return false;
 }
 
 /**

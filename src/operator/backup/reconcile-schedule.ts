@@ -32,6 +32,7 @@ import { findMountFailure } from "../objects/pod-failures.ts";
 import { readStatus, type Report } from "../objects/phase-status.ts";
 import { Refusal, type Outcome } from "../objects/reporter.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
+import { OperatorError } from "../operator-error.ts";
 import { isUnderWay } from "../plan/fleet.ts";
 import { isBootstrapping } from "../plan/record.ts";
 import { defaultImageOf } from "../plan/upgrade.ts";
@@ -56,6 +57,7 @@ import { refusalOfDeployment } from "./pod-refusals.ts";
 import { STORE } from "./resources.ts";
 import { findRival, findRunningRival, pruningOf } from "./shared-history.ts";
 import { findPlace } from "./store-place.ts";
+import { stopUnsafePruning } from "./unpinned-archiver.ts";
 import { syncUnwatched } from "./unwatched-children.ts";
 
 /** Poll interval for the archiver. */
@@ -82,16 +84,17 @@ export async function reconcileSchedule(object: KubeObject, tools: BackupTools):
   try {
     return await syncSchedule(object, schedule, tools);
   } catch (error) {
-    const warning = await syncRunningPins(schedule, tools);
-    if (warning === null || !(error instanceof Refusal)) throw error;
+    const warning = await guardRunning(schedule, tools);
+    const isRefusal = error instanceof Refusal || error instanceof OperatorError;
+    if (warning === null || !isRefusal) throw error;
     throw new Refusal(`${error.message}. ${warning}`);
   }
 }
 
-/** An archiver that is not updated goes on pruning. Returns a warning if its pin file stops it. */
-async function syncRunningPins(schedule: Schedule, tools: BackupTools): Promise<string | null> {
-  if (!readsPinFile(schedule, tools)) return null;
-  const rival = findRunningRival(tools.cache, schedule);
+/** An archiver that is not updated goes on pruning. Returns a warning if it is stopped. */
+async function guardRunning(schedule: Schedule, tools: BackupTools): Promise<string | null> {
+  if (!readsPinFile(schedule, tools)) return stopUnsafePruning(schedule, tools);
+  const rival = await findRunningRival(tools, schedule);
   const failure = await syncPins(schedule, rival, tools);
   if (failure !== null || rival === undefined) return failure;
   return rival === schedule.name
@@ -118,21 +121,18 @@ async function syncSchedule(
   checkSchedule(spec);
   const gone = describeGoneEnsemble(object, tools);
   if (gone !== null) {
-    const report = withWarning(gone, await syncRunningPins(schedule, tools));
+    const report = withWarning(gone, await guardRunning(schedule, tools));
     return { report, requeueAfterMs: POLL_MS };
   }
   const { ensemble, object: ensembleObject } = findEnsemble(tools, schedule);
   if (hasOldMembers(ensemble, tools)) {
     const [pod] = findPods(tools.cache, { namespace, instance: name });
-    const report = withWarning(
-      describeLeftAlone(pod, spec),
-      await syncRunningPins(schedule, tools),
-    );
+    const report = withWarning(describeLeftAlone(pod, spec), await guardRunning(schedule, tools));
     return { report, requeueAfterMs: POLL_MS };
   }
   const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
   if (isBeingListed(tools, spec.store, namespace)) {
-    await syncRunningPins(schedule, tools);
+    await guardRunning(schedule, tools);
     return { report: null, requeueAfterMs: 1000 };
   }
   return syncArchiver({ object, schedule, ensembleObject }, context, tools);
@@ -164,10 +164,10 @@ async function syncArchiver(
   const image = chooseImage(live, ensemble, tools.image);
   const isPreviousRelease = image !== tools.image && !readsPins && !isLaterImage(image, PREVIOUS);
   const pruning = pruningOf(spec, findPlace(context.store.spec));
-  const rival = isPruning(spec) ? findRival(tools.cache, namespace, pruning) : undefined;
+  const rival = isPruning(spec) ? await findRival(tools, namespace, pruning) : undefined;
   // That release knows no pin file.
   const needsPins =
-    isPreviousRelease && isPruning(spec) && couldPruneBackup(tools.cache, schedule, ensemble);
+    isPreviousRelease && isPruning(spec) && (await couldPruneBackup(tools, schedule, ensemble));
   const keepsAll = rival !== undefined || needsPins;
   const rests = rest !== null;
   const loginUid = await readLoginUid(ensemble, live, tools);

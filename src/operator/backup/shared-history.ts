@@ -6,9 +6,10 @@ import { PRUNING, archiverName, type BackupOwner } from "../desired/backup-child
 import { isSameJson } from "../objects/canonical-json.ts";
 import { annotationsOf } from "../objects/cluster-reader.ts";
 import { parseJson } from "../objects/secrets.ts";
+import type { BackupTools } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
 import { SCHEDULE, STORE } from "./resources.ts";
-import { PLACE, findPlace, mayBeSamePlace, type Place } from "./store-place.ts";
+import { PLACE, findPlace, mayShareLocation, type Place } from "./store-place.ts";
 
 type Schedule = BackupOwner<ScheduleSpec>;
 
@@ -28,20 +29,20 @@ export function pruningOf({ ensemble, retention }: ScheduleSpec, place: Place): 
 
 /**
  * Returns the name of a schedule that has the same history and another retention, so that pruning
- * could delete what it keeps. One that is suspended or refused counts too.
+ * could delete what it keeps. One that is suspended or refused counts too. @throws KubeError
  */
-export function findRival(
-  cache: ObjectCache,
+export async function findRival(
+  { cache, client }: BackupTools,
   namespace: string,
   { ensemble, retention, place }: Pruning,
-): string | undefined {
-  const isRival = ({ spec }: Schedule): boolean => {
-    const its = pruningOf(spec, placeOfStore(cache, namespace, spec.store));
-    const isShared = its.ensemble === ensemble && mayBeSamePlace(its.place, place);
-    return isShared && !isSameJson(its.retention, retention);
-  };
+): Promise<string | undefined> {
   const schedules = cache.inGroup(SCHEDULE, namespace).map(readOwner<ScheduleSpec>);
-  const names = schedules.filter(isRival).map(({ name }) => name);
+  const names: string[] = [];
+  for (const { name, spec } of schedules) {
+    if (spec.ensemble !== ensemble || isSameJson(spec.retention, retention)) continue;
+    const its = placeOfStore(cache, namespace, spec.store);
+    if (await mayShareLocation(client, namespace, [its, place])) names.push(name);
+  }
   return names.sort()[0];
 }
 
@@ -50,15 +51,19 @@ export function findRival(
  * runs with an earlier spec, so even its own schedule may be its rival. So it is if that spec is
  * unreadable.
  */
-export function findRunningRival(cache: ObjectCache, schedule: Schedule): string | undefined {
+export async function findRunningRival(
+  tools: BackupTools,
+  schedule: Schedule,
+): Promise<string | undefined> {
+  const { cache } = tools;
   const { namespace, name, spec } = schedule;
   const wanted = pruningOf(spec, placeOfStore(cache, namespace, spec.store));
-  const rival = findRival(cache, namespace, wanted);
+  const rival = await findRival(tools, namespace, wanted);
   const archiver = cache.get(DEPLOYMENT, { namespace, name: archiverName(name) });
   const running = archiver && annotationsOf(archiver)[PRUNING];
   if (rival !== undefined || running === undefined) return rival;
   const recorded = parseJson(PRUNING_RECORD, running);
-  return recorded === undefined ? name : findRival(cache, namespace, recorded);
+  return recorded === undefined ? name : findRival(tools, namespace, recorded);
 }
 
 /** A store that is missing may have been anywhere. */

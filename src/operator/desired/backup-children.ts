@@ -202,14 +202,20 @@ function withInherited(ensemble: Ensemble, settings: string): Ensemble {
   return { ...ensemble, spec: { ...ensemble.spec, podTemplate, image } };
 }
 
+export const FORMER_OPTION = "--former";
+
 function retentionArgs(spec: ScheduleSpec, ensemble: Ensemble): string[] {
-  const { all, daily, weekly, monthly } = spec.retention;
+  const former = formerArchives(spec, ensemble).flatMap((archive) => [FORMER_OPTION, archive]);
+  return [...keepArgs(spec), ...former];
+}
+
+export function keepArgs({ retention }: ScheduleSpec): string[] {
+  const { all, daily, weekly, monthly } = retention;
   return [
     ...option("--keep", all),
     ...option("--keep-daily", daily),
     ...option("--keep-weekly", weekly),
     ...option("--keep-monthly", monthly),
-    ...formerArchives(spec, ensemble).flatMap((archive) => ["--former", archive]),
   ];
 }
 

@@ -6,6 +6,7 @@ import * as context from "../../../src/operator/backup/backup-context.ts";
 import type { Json } from "../../kube/support/fake-api-server.ts";
 import { openFixture } from "../../kube/support/fixture.ts";
 import { settle } from "../../support/fake-timers.ts";
+import { SLOW } from "../../support/scale.ts";
 
 const SCHEDULES = "ensemblebackupschedules";
 const SHORT = { retention: { all: "1d" } };
@@ -69,7 +70,7 @@ async function open() {
   });
   await react();
   const site = {
-    ...{ server, events, pass, react },
+    ...{ server, events, create, pass, react },
     add: (spec: Json) => {
       create("EnsembleBackupSchedule", "long", { ...SPEC, ...spec });
       return react();
@@ -79,8 +80,9 @@ async function open() {
       server.patch(plural, object, { spec: { ...(object["spec"] as Json), ...spec } });
       return react();
     },
-    restart: async () => {
+    restart: async (meanwhile?: () => void) => {
       await controller.stop();
+      meanwhile?.();
       controller = start();
       await react();
     },
@@ -244,4 +246,139 @@ test("a new operator leaves the archiver without its retention, and is then idle
   await site.pass(20, 2000);
   const paths = site.server.requests.slice(count).map(({ path }) => path);
   expect(paths.filter((path) => /archiver|schedules\//u.test(path))).toEqual([]);
+});
+
+type Site = Awaited<ReturnType<typeof open>>;
+
+function containerOf(archiver: Json | undefined): { args: string[] } {
+  const spec = archiver?.["spec"] as { template: { spec: { containers: [{ args: string[] }] } } };
+  return spec.template.spec.containers[0];
+}
+
+const argsOf = ({ server }: Site) => containerOf(server.get("deployments", "short-archiver")).args;
+
+function change({ server }: Site, plural: string, name: string, parts: Record<string, Json>): void {
+  for (const [part, fields] of Object.entries(parts)) {
+    const object = server.get(plural, name)!;
+    server.patch(plural, object, { [part]: { ...(object[part] as Json), ...fields } });
+  }
+}
+
+/** Why the operator does not update the archiver of `short`. */
+const OBSTACLES: Record<string, (site: Site) => void> = {
+  "a refused schedule": (site) => change(site, SCHEDULES, "short", { spec: { schedule: "late" } }),
+  "an invalid Ensemble": (site) => change(site, "ensembles", "zk", { spec: { replicas: "many" } }),
+  "a missing Ensemble": ({ server }) => server.remove("ensembles", "zk"),
+  "members of an old release": (site) =>
+    change(site, "ensembles", "zk", { status: { members: [{ id: 1, oldRelease: "0.5.0" }] } }),
+};
+
+/** Returns a site whose new operator has found an archiver of 0.6.0, and cannot update it. */
+async function openUpgraded(obstacle = "a refused schedule", moreArgs: string[] = []) {
+  const site = await open();
+  await site.restart(() => {
+    const archiver = structuredClone(site.server.get("deployments", "short-archiver")!);
+    const { args } = containerOf(archiver);
+    args.splice(args.indexOf("--pin-file"), 2, ...moreArgs);
+    const metadata = { ...archiver.metadata, annotations: {} };
+    site.server.patch("deployments", archiver, { metadata });
+    site.server.remove("configmaps", "short-archiver-pins");
+    OBSTACLES[obstacle]!(site);
+  });
+  return site;
+}
+
+test.each(Object.keys(OBSTACLES))(
+  "despite %s, an archiver of 0.6.0 loses its retention beside a rival, and nothing else",
+  SLOW,
+  async (obstacle) => {
+    const site = await openUpgraded(obstacle);
+    const before = argsOf(site);
+    expect(before.slice(-2)).toEqual(["--keep", "1d"]);
+    expect(site.statusOf("short")).not.toContain("pruned");
+    await site.add({ retention: { all: "30d" } });
+    expect(argsOf(site)).toEqual(before.slice(0, -2));
+    expect(site.statusOf("short")).toContain("Nothing is pruned until the archiver is updated");
+  },
+);
+
+test.each<[string, Json]>([
+  ["the same retention", SHORT],
+  ["another Ensemble", { ensemble: "other" }],
+  ["another prefix", { store: "folder" }],
+])("an archiver of 0.6.0 stays as it is beside a schedule with %s", SLOW, async (_, spec) => {
+  const site = await openUpgraded();
+  const before = site.archiverOf("short");
+  await site.add(spec);
+  expect(site.archiverOf("short")).toBe(before);
+});
+
+test.each<[string, Json, Json | null]>([
+  ["a longer retention", { retention: { all: "30d" } }, null],
+  ["no retention", { retention: {} }, null],
+  ["a rival in its former store", { store: "folder" }, {}],
+  ["a rival for its former Ensemble", { ensemble: "other" }, {}],
+])("an archiver of 0.6.0 stops pruning if its schedule has %s", SLOW, async (_, edit, rival) => {
+  const site = await openUpgraded();
+  await site.edit("short", edit);
+  if (rival !== null) await site.add(rival);
+  expect(argsOf(site)).not.toContain("--keep");
+});
+
+test("an archiver of 0.6.0 does not expire a history that its schedule no longer names", async () => {
+  const site = await openUpgraded("a refused schedule", ["--former", "uid-earlier"]);
+  expect(argsOf(site).join(" ")).not.toMatch(/--keep|--former|uid-earlier/u);
+});
+
+test.each([
+  ["a refused schedule", "main", false],
+  ["a missing Ensemble", "main", false],
+  ["a refused schedule", "folder", true],
+])(
+  "with %s and a backup in %s, an archiver of 0.6.0 prunes: %s",
+  SLOW,
+  async (cause, store, prunes) => {
+    const site = await openUpgraded(cause);
+    const status = { phase: "Complete", archive: "uid-zk", zxid: "0x100000004" };
+    site.create("EnsembleBackup", "first", { ensemble: "zk", store, deadlineSeconds: 60 }, status);
+    await site.react();
+    expect(argsOf(site).includes("--keep")).toBe(prunes);
+  },
+);
+
+test("a schedule warns while its archiver of 0.6.0 cannot be stopped, and recovers", async () => {
+  const site = await openUpgraded();
+  const refusal = { code: 403, reason: "Forbidden", message: "not today" };
+  site.server.refuses = ({ path }) => (path.endsWith("/short-archiver") ? refusal : null);
+  await site.add({});
+  expect(site.statusOf("short")).toMatch(/Backups may be pruned.*not today/u);
+  site.server.refuses = () => null;
+  await site.pass(12, 1000);
+  expect(argsOf(site)).not.toContain("--keep");
+  site.server.remove(SCHEDULES, "long");
+  await site.edit("short", { schedule: SPEC.schedule });
+  expect(site.prunes("short")).toBe(true);
+});
+
+test.each([
+  ["/backups", false],
+  ["/other", true],
+])("beside a PVC on the export %s, an NFS store is pruned: %s", async (path, prunes) => {
+  const site = await open();
+  const nfs = { server: "nas", path: "/backups" };
+  const metadata = { name: "claim", namespace: "default" };
+  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata };
+  site.server.create("persistentvolumeclaims", { ...claim, spec: { volumeName: "share" } });
+  site.server.create("persistentvolumes", {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: { name: "share", namespace: "" },
+    spec: { nfs: { ...nfs, path } },
+  });
+  site.create("EnsembleBackupStore", "export", { nfs, recipients: [] });
+  site.create("EnsembleBackupStore", "claim", { volume: { claimName: "claim" }, recipients: [] });
+  await site.edit("short", { store: "export" });
+  await site.add({ store: "claim", retention: { all: "30d" } });
+  await site.react();
+  expect(["short", "long"].map(site.prunes)).toEqual([prunes, prunes]);
 });

@@ -1,7 +1,13 @@
 /** Two stores count as one location unless their specs prove otherwise. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import type { StoreSpec } from "../../../src/operator/api/backup-schemas.ts";
-import { findPlace, mayBeSamePlace } from "../../../src/operator/backup/store-place.ts";
+import {
+  findPlace,
+  mayBeSamePlace,
+  mayShareLocation,
+} from "../../../src/operator/backup/store-place.ts";
+import type { Json } from "../../kube/support/fake-api-server.ts";
+import { openFixture } from "../../kube/support/fixture.ts";
 
 const s3 = (more: object = {}) => ({ s3: { bucket: "backups", ...more } });
 const azure = (more: object) => ({ azure: { container: "backups", ...more } });
@@ -52,4 +58,62 @@ test.each<[string, object, object]>([
   ["two volumes", { volume: { claimName: "a" } }, { volume: { claimName: "b" } }],
 ])("stores have different locations with %s", (_, one, other) => {
   expect(answers(one, other)).toEqual([false, false]);
+});
+
+const EXPORT = nfs("nas", "/a");
+const CSI = { csi: { driver: "nfs.csi.k8s.io" } };
+const PROVISIONED = { "volume.kubernetes.io/storage-provisioner": "any" };
+
+/** The PVCs by name. A volume has the name of its PVC, and may not be read if it has no spec. */
+const CLAIMS: Record<string, { volume?: Json; annotations?: Json; isUnbound?: true }> = {
+  export: { volume: EXPORT },
+  "provisioned-export": { volume: EXPORT, annotations: PROVISIONED },
+  "other-export": { volume: nfs("nas", "/b") },
+  "static-csi": { volume: CSI },
+  "provisioned-csi": { volume: CSI, annotations: PROVISIONED },
+  "static-forbidden": {},
+  "provisioned-forbidden": { annotations: PROVISIONED },
+  local: { volume: { local: { path: "/a" } } },
+  unbound: { isUnbound: true },
+};
+
+async function openClaims() {
+  const fixture = await openFixture();
+  onTestFinished(() => fixture.close());
+  const { server, client } = fixture;
+  for (const [name, { volume, annotations = {}, isUnbound }] of Object.entries(CLAIMS)) {
+    server.create("persistentvolumeclaims", {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name, namespace: "default", annotations },
+      spec: isUnbound ? {} : { volumeName: name },
+    });
+    const metadata = { name, namespace: "" };
+    const object = { apiVersion: "v1", kind: "PersistentVolume", metadata, spec: volume };
+    if (volume !== undefined) server.create("persistentvolumes", object);
+  }
+  const refusal = { code: 403, reason: "Forbidden", message: "only namespaces" };
+  server.refuses = ({ path }) => (path.endsWith("-forbidden") ? refusal : null);
+  const placeOf = (store: object) => findPlace(store as StoreSpec);
+  return (claimName: string, other: object): Promise<boolean> =>
+    mayShareLocation(client, "default", [placeOf({ volume: { claimName } }), placeOf(other)]);
+}
+
+test.each([
+  ["export", true],
+  ["provisioned-export", true],
+  ["static-csi", true],
+  ["static-forbidden", true],
+  ["other-export", false],
+  ["provisioned-csi", false],
+  ["provisioned-forbidden", false],
+  ["local", false],
+  ["unbound", false],
+  ["missing", false],
+])("the PVC %s may be on an export: %s", async (name, isShared) => {
+  const mayShare = await openClaims();
+  expect(await mayShare(name, EXPORT)).toBe(isShared);
+  expect(await mayShare(name, { volume: { claimName: "export" } })).toBe(isShared);
+  expect(await mayShare(name, { volume: { claimName: name } })).toBe(true);
+  expect(await mayShare(name, AWS)).toBe(false);
 });
