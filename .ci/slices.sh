@@ -91,7 +91,9 @@ extended sim-starts "${vitest[@]}" test/sim/starts/sweep.test.ts
 extended sim-interruptions "${vitest[@]}" test/sim/interruptions/sweep.test.ts
 extended sim-joins "${vitest[@]}" test/sim/interruptions/joins.test.ts
 search sim-defects "${vitest[@]}" test/sim/servers/mutations.test.ts
-search guards-access npx node test/guards/main.ts access
+for part in 1 2 3; do
+  search "guards-access-$part" npx node test/guards/main.ts --shard "$part/3" access
+done
 search guards-others npx node test/guards/main.ts checksums fsync preconditions safety
 release power-cuts "${vitest[@]}" test/sim/power-cuts/*.test.ts
 extended faults "${vitest[@]}" test/integration/{faults,buffer-cgroups,memory-cgroups}.test.ts
@@ -213,7 +215,9 @@ usual sim-starts not measured
 usual sim-interruptions 8m19s
 usual sim-joins 12m56s
 usual sim-defects 5m37s
-usual guards-access 11m51s
+usual guards-access-1 not measured
+usual guards-access-2 not measured
+usual guards-access-3 not measured
 usual guards-others 10m31s
 usual power-cuts 6m24s
 usual faults 3m32s

@@ -1,7 +1,7 @@
 /**
  * Removes each guard in turn, and fails unless its test notices.
  *
- *     node test/guards/main.ts [--check] [TABLE | TABLE:LINE | PATH]...
+ *     node test/guards/main.ts [--check] [--shard K/N] [TABLE | TABLE:LINE | PATH]...
  */
 import { existsSync, readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
@@ -9,7 +9,10 @@ import { MutantRunner } from "./mutant-runner.ts";
 import { escapePattern, mutate, readMutants, type Mutant } from "./mutants.ts";
 
 const { values, positionals } = parseArgs({
-  options: { check: { type: "boolean", default: false } },
+  options: {
+    check: { type: "boolean", default: false },
+    shard: { type: "string", default: "1/1" },
+  },
   allowPositionals: true,
 });
 const isSelected = ({ id, file, test }: Mutant): boolean =>
@@ -17,7 +20,11 @@ const isSelected = ({ id, file, test }: Mutant): boolean =>
   positionals.some(
     (word) => `${id}:`.startsWith(`${word}:`) || file.startsWith(word) || test === word,
   );
-const mutants = readMutants().filter(isSelected);
+const [shard = 0, shards = 0] = values.shard.split("/").map(Number);
+if (!(shard >= 1 && shard <= shards)) throw new RangeError("Expected --shard K/N, such as 1/3");
+const mutants = readMutants()
+  .filter(isSelected)
+  .filter((_, index) => index % shards === shard - 1);
 const runner = values.check ? null : await MutantRunner.start();
 const failedTests = new Map<string, Set<string>>();
 let problems = 0;

@@ -1,6 +1,7 @@
 /**
  * Tenants whose passwords rotate each month. Each has a client with `exactlyOnce` that counts through
- * all upheavals, and may lose neither a request nor its session.
+ * all upheavals, and may lose neither a request nor its session. A third tenant is their noisy
+ * neighbour.
  */
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,15 +10,18 @@ import { askAdmin } from "../../support/clients/admin-client.ts";
 import type { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import { eventually } from "../../support/eventually.ts";
 import { connect } from "../../support/strict-client.ts";
+import { NOISY, NOISY_QUOTA_BYTES, NoisyTenant } from "./noisy-tenant.ts";
 import { TIMEOUT_MS } from "./upheavals.ts";
 
 export const TENANTS = ["shop", "bank"] as const;
 export const TENANT_SESSION_MS = 30_000;
 
+const ALL = [...TENANTS, NOISY];
 const ROUNDS_IN_A_SESSION = 200;
 const PAUSE_MS = 10;
 
 export class Tenants {
+  readonly noisy = new NoisyTenant();
   /** Increments that were acknowledged. */
   readonly #counts = new Map<string, number>(TENANTS.map((name) => [name, 0]));
   readonly #file: string;
@@ -45,7 +49,7 @@ export class Tenants {
   }
 
   async createCounters(ensemble: TestEnsemble): Promise<void> {
-    for (const name of TENANTS) {
+    for (const name of ALL) {
       await using client = await this.#connect(ensemble, name);
       const hasRoot = async (): Promise<boolean> => (await client.exists(`/${name}`)) !== null;
       await eventually(`${name} has its root`, hasRoot, TIMEOUT_MS);
@@ -65,12 +69,13 @@ export class Tenants {
         }
       }
     };
-    await Promise.all(TENANTS.map(work));
+    const flood = this.noisy.floodWhile(() => this.#connect(ensemble, NOISY), isBusy);
+    await Promise.all([...TENANTS.map(work), flood]);
   }
 
   /** Waits until each server counts only the root and the counter of each tenant. */
   async whenAtRest(ensemble: TestEnsemble, metricsPort: number): Promise<void> {
-    const expected = TENANTS.flatMap((name) => {
+    const expected = ALL.flatMap((name) => {
       const bytes = `/${name}`.length + `/${name}/count`.length;
       return Object.entries({ ready: 1, znodes: 2, bytes, connections: 0, watches: 0 }).map(
         ([figure, value]) => `ensemble_tenant_${figure}{tenant="${name}"} ${value}`,
@@ -103,19 +108,19 @@ export class Tenants {
   #connect(ensemble: TestEnsemble, name: string): Promise<EnsembleClient> {
     return connect(ensemble.connectString(), {
       auth: [{ scheme: "digest", auth: this.loginOf(name) }],
-      exactlyOnce: true,
+      exactlyOnce: name !== NOISY,
       sessionTimeoutMs: TENANT_SESSION_MS,
       firstConnectTimeoutMs: TIMEOUT_MS,
     });
   }
 
   #writeFile(): void {
-    const lines = TENANTS.flatMap((name) => [
+    const lines = ALL.flatMap((name) => [
       `${name}.path=/${name}`,
       `${name}.password=${name}-${this.#generation}`,
       `${name}.previousPassword=${name}-${this.#generation - 1}`,
       `${name}.znodes=100000`,
-      `${name}.bytes=10000000`,
+      `${name}.bytes=${name === NOISY ? NOISY_QUOTA_BYTES : 10_000_000}`,
       `${name}.requestsPerSecond=100000\n`,
     ]);
     writeFileSync(this.#file, lines.join("\n"), { mode: 0o600 });

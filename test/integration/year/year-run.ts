@@ -127,8 +127,10 @@ class Year {
       const levels = await measure(ensemble, archiver, metricsPort);
       months.push(levels);
       const [sessions, { increments }] = [this.#crowd.sessionCount, tenants];
-      report({ month, sessions, ...upheavals.counts, checked, increments }, levels);
+      const { refusals } = tenants.noisy;
+      report({ month, sessions, ...upheavals.counts, checked, increments, refusals }, levels);
     }
+    if (tenants.noisy.refusals === 0) return ["The noisy tenant never met its quota"];
     await this.#checkArchive(archiver);
     return [...findRises(months), ...complaintsOf(ensemble, ["ensemble"])];
   }
