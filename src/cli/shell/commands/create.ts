@@ -19,7 +19,7 @@ export const create: ShellCommand = {
     { name: "-e", text: "ephemeral: deleted with this session" },
     { name: "-c", text: "container: deleted some time after its last child" },
     { name: "-t", value: "ttl", text: "deleted if unchanged and childless this long: 30s, or ms" },
-    { name: "-p", text: "also create missing parents: persistent, empty, and open to everybody" },
+    { name: "-p", text: "also create missing parents: persistent, empty, and with the same ACL" },
     fromFileFlag,
   ],
   words: ["path", "[data]", "[acl]"],
@@ -67,19 +67,32 @@ async function nodeOf(
   };
 }
 
-/** Creates the node and its parents in one transaction, so that a failure leaves no parents. */
+/**
+ * Creates the node and its parents in one transaction, so that a failure leaves no parents. An open
+ * parent would let anybody replace the node, so they get its ACL, unless that forbids this create.
+ */
 async function createWithParents(client: EnsembleClient, node: CreateNode): Promise<string> {
+  let { acl } = node;
   for (let tries = 1; ; tries++) {
     const parents = node.path.startsWith("/") ? await missingParents(client, node.path) : [];
-    const ops = parents.map((path): CreateNode => ({ type: "create", path, data: null }));
+    const ops = parents.map((path): CreateNode => ({
+      type: "create",
+      path,
+      data: null,
+      ...(acl && { acl }),
+    }));
     try {
       const result = (await client.multi([...ops, node])).at(-1);
       return result?.type === "create" ? result.path : node.path;
     } catch (error) {
       if (!(error instanceof MultiError)) throw error;
       const { code, path, failedIndex } = error;
+      if (code === "noAuth" && failedIndex > 0 && acl !== undefined) {
+        acl = undefined;
+        continue;
+      }
       const isRace = code === "noNode" || (code === "nodeExists" && failedIndex < ops.length);
-      if (!isRace || tries === TRIES_MAX) throw ZkError.withCode(code, "create", { path });
+      if (!isRace || tries >= TRIES_MAX) throw ZkError.withCode(code, "create", { path });
     }
   }
 }

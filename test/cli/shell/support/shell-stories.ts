@@ -70,6 +70,17 @@ export function testShellOn(server: Server): void {
     expect(await client.exists("/u")).toBeNull();
   });
 
+  test("create -p protects new parents like the znode, if it can create below them", async () => {
+    const { shell, client } = await place(server);
+    const permsOf = async (path: string) => (await client.getAcl(path)).acl.map((one) => one.perms);
+    await shell("create -p /kept/in/secret x world:anyone:cr");
+    expect([await permsOf("/kept"), await permsOf("/kept/in")]).toEqual([[5], [5]]);
+    expect((await shell("delete /kept/in/secret")).exitCode).toBe(6);
+    await shell("create -p /open/fixed x world:anyone:r");
+    expect([await permsOf("/open"), await permsOf("/open/fixed")]).toEqual([[31], [1]]);
+    expect((await shell("create -p /open/fixed/a/b x world:anyone:cr")).exitCode).toBe(6);
+  });
+
   test("a script has relative paths only after cd", async () => {
     const { shell } = await place(server);
     const input = ["get a", "cd a/b", "pwd", "ls", "get ..", "create -s ./", 'deleteall ""', "ls"];
