@@ -23,6 +23,11 @@ x-settings: &settings
     ensemble.id=${ENSEMBLE_ID:-}
     metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
 
+# Keep the archive on another machine too: set ARCHIVE=s3://bucket/prefix in .env, and add the
+# store's variables here.
+x-archive: &archive
+  ARCHIVE: ${ARCHIVE:-/backups}
+
 services:
   zk1:
     <<: *server
@@ -42,10 +47,10 @@ services:
     ports: ["127.0.0.1:2183:2181"]
     volumes: ["data3:/data", "datalog3:/datalog", "backups:/backups:ro"]
 
-  # Keep the archive on another machine too, for example with s3://bucket/prefix.
   archiver:
     <<: *server
-    command: backup archive /backups -s zk1,zk2,zk3 --keep 7d --health-port 8090
+    environment: *archive
+    command: backup archive ${ARCHIVE:-/backups} -s zk1,zk2,zk3 --keep 7d --health-port 8090
     healthcheck:
       test: ["CMD", "curl", "--fail", "--silent", "http://localhost:8090/readyz"]
     volumes: ["backups:/backups"]
@@ -54,12 +59,18 @@ services:
   first-start:
     image: ensemble:0.7.0
     user: "0"
+    environment: *archive
     command:
       - sh
       - -ec
       - |
         if [ -z "$$(find /members /backups -type f)" ]; then
-          for data in /members/*; do install -o 1000 -m 644 /dev/null $$data/initialize; done
+          backups=$$(ensemble backup list "$$ARCHIVE" 2>&1) || true
+          case $$backups in
+            *"' has no backup")
+              for data in /members/*; do install -o 1000 -m 644 /dev/null $$data/initialize; done ;;
+            *) echo "Not starting empty, because the archive has backups or is unreadable: $$backups" ;;
+          esac
         fi
         chown 1000:1000 /members/*
     volumes: ["data1:/members/1", "data2:/members/2", "data3:/members/3", "backups:/backups"]

@@ -9,6 +9,7 @@ import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { eventually } from "../support/eventually.ts";
 import { ImageRoot, type Variables } from "../support/image-root.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
+import { runCommand } from "../support/processes/run-command.ts";
 import { waitUntilServing } from "../support/processes/server-process.ts";
 import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -272,4 +273,24 @@ test("arguments are a command of Ensemble, which the health check leaves alone",
   writeFileSync(root.pathOf("/proc/1/cmdline"), "node\0/usr/local/bin/ensemble\0operator\0");
   const { exitCode, stdout } = await root.exec(HEALTHCHECK);
   expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/^Not checked/u)]);
+});
+
+test.each([
+  ["is empty", () => temporaryFolder(), true],
+  ["has backups", () => "test/fixtures/releases/aa1f75d/stored/archive/archive", false],
+  ["cannot be read", () => "unknown://bucket", false],
+])("compose starts empty or waits, if an archive elsewhere %s", async (_, archive, isNew) => {
+  const root = await ImageRoot.layOut(temporaryFolder(), { ARCHIVE: archive() });
+  for (const path of ["members/1", "backups"]) mkdirSync(root.pathOf(path), { recursive: true });
+  const text = readFileSync("manifests/machines/compose.yaml", "utf8");
+  const { services } = load(text, { schema: CORE_SCHEMA.withTags(mergeTag) }) as {
+    services: Record<string, { command: [string, string, string] }>;
+  };
+  const [shell, flags, script] = services["first-start"]!.command;
+  const local = script
+    .replaceAll("$$", "$")
+    .replaceAll(/ \/(members|backups)/gu, ` ${root.folder}/$1`)
+    .replaceAll(/-o 1000|chown .*/gu, "");
+  await runCommand(shell, [flags, local], { env: root.env });
+  expect(existsSync(root.pathOf("members/1/initialize"))).toBe(isNew);
 });
