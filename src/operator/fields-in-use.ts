@@ -4,7 +4,7 @@
  * All namespaces share the lease, so every word comes from a schema, and none from an object.
  */
 import { isRecord } from "../base/index.ts";
-import type { ObjectCache } from "../kube/index.ts";
+import type { KubeObject, ObjectCache } from "../kube/index.ts";
 import { entriesOf, type Field } from "./api/fields.ts";
 import { KINDS } from "./api/kinds.ts";
 import { SPEC_SCHEMA } from "./api/spec-schema.ts";
@@ -33,10 +33,17 @@ export function describeFieldsInUse(
     const known = before.filter((word) => word.startsWith(prefix));
     if (cache === undefined) return known;
     const specs = cache.all(type).map(({ spec }) => spec);
-    const found = pathsIn(type.spec, specs, DEPTH).map((path) => prefix + path);
+    const paths = pathsIn(type.spec, specs, DEPTH);
+    if (cache.all(type).some(isMoving)) paths.push("status.move");
+    const found = paths.map((path) => prefix + path);
     return cache.suspended.length === 0 ? found : [...new Set([...known, ...found])];
   });
   return { [FIELDS_IN_USE]: words.sort().join(" ") };
+}
+
+/** An operator that knows no moves would serve the claim at its target, without the data. */
+function isMoving({ status }: KubeObject): boolean {
+  return isRecord(status) && status["move"] !== undefined;
 }
 
 /** Returns the paths below `field` that any of its `values` has. */

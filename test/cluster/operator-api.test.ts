@@ -134,6 +134,32 @@ test("a definition is refused while it would drop a field", async () => {
   await expect.poll(goBack, POLL).toContain("serverside-applied");
 });
 
+test("a definition without moves is refused while a claim is moving", async () => {
+  const definition = JSON.parse(
+    await kubectl("create --dry-run=client -o json -f crds/ensemble.dev_ensembletenants.yaml"),
+    (key, value: unknown) => (key === "move" ? undefined : value),
+  ) as object;
+  const old = JSON.stringify(definition);
+  const goBack = () => kubectl("apply --server-side --dry-run=server -f -", old).catch(String);
+  const claim = `ensembletenant moving -n ${NAMESPACE}`;
+  const [from, to] = ["absent", "three"].map((name) => ({ namespace: NAMESPACE, name }));
+  await stopOperator();
+  await apply({
+    apiVersion: "ensemble.dev/v1",
+    kind: "EnsembleTenant",
+    metadata: { name: "moving", namespace: NAMESPACE },
+    spec: { ensemble: to },
+  });
+  const status = { ensemble: from, move: { to, step: "Waiting", since: new Date(), message: "-" } };
+  await kubectl(
+    `patch ${claim} --subresource=status --type=merge -p ${JSON.stringify({ status })}`,
+  );
+  startOperator();
+  await expect.poll(goBack, POLL).toContain("would drop status.move from each EnsembleTenant");
+  await kubectl(`delete ${claim}`);
+  await expect.poll(goBack, POLL).toContain("serverside-applied");
+});
+
 test("a flooded namespace is suspended and resumed with the chart's permissions", async () => {
   const namespace = "flooded";
   await stopOperator();

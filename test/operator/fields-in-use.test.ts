@@ -27,6 +27,18 @@ test("only declared fields are listed, three levels deep", () => {
   ]);
 });
 
+test("a claim that is moving uses a field of its status", () => {
+  const wordsFor = (status: object) => {
+    const cache = {
+      ...cacheOf("ensembletenants", []),
+      all: () => [{ status } as unknown as KubeObject],
+    };
+    return describeFieldsInUse([cache], {})[KEY];
+  };
+  expect(wordsFor({ move: { step: "Copying" } })).toBe("EnsembleTenant:status.move");
+  expect(wordsFor({ phase: "Ready" })).toBe("");
+});
+
 test("a kind that cannot be listed keeps its words, and holds up no other", () => {
   const caches = [cacheOf("ensembles", [{ paused: true }]), cacheOf("ensembletenants", [], false)];
   const present = { [KEY]: "Ensemble:replicas EnsembleTenant:overlapSeconds" };

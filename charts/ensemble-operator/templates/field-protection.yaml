@@ -29,22 +29,24 @@ spec:
     expression: >-
       params.metadata.?annotations['ensemble.dev/fields-in-use'].orValue('').split(' ')
       .filter(word, word.startsWith(object.spec.names.kind + ':')).map(word, word.split(':')[1])
-  # The fields of the old and the new CRD
+  # The fields of the old and the new CRD. A path is below spec, unless it begins with status.
   - name: known
     expression: >-
       [oldObject, object].map(crd, variables.used.filter(path,
       [path.split('.')].all(keys,
-      [crd.spec.versions[0].schema.openAPIV3Schema.properties.spec].all(spec,
-      size(keys) == 1 ? spec.?properties[?keys[0]].hasValue() :
-      size(keys) == 2 ? spec.?properties[?keys[0]].?properties[?keys[1]].hasValue() :
-      spec.?properties[?keys[0]].?properties[?keys[1]].?properties[?keys[2]].hasValue()))))
+      [crd.spec.versions[0].schema.openAPIV3Schema]
+      .map(schema, keys[0] == 'status' ? schema : schema.properties.spec).all(top,
+      size(keys) == 1 ? top.?properties[?keys[0]].hasValue() :
+      size(keys) == 2 ? top.?properties[?keys[0]].?properties[?keys[1]].hasValue() :
+      top.?properties[?keys[0]].?properties[?keys[1]].?properties[?keys[2]].hasValue()))))
   - name: dropped
     expression: variables.known[0].filter(path, !(path in variables.known[1]))
   validations:
   - expression: size(variables.dropped) == 0
     messageExpression: >-
-      'This CRD lacks fields that are in use, and would drop spec.' +
-      variables.dropped.join(', spec.') + ' from each ' + object.spec.names.kind +
+      'This CRD lacks fields that are in use, and would drop ' +
+      variables.dropped.map(path, path.startsWith('status.') ? path : 'spec.' + path).join(', ') +
+      ' from each ' + object.spec.names.kind +
       '. Upgrade again and remove these fields first. To drop them anyway, run: ' +
       'kubectl delete validatingadmissionpolicybinding {{ $name }}'
 ---
