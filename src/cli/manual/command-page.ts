@@ -46,7 +46,7 @@ const OWN_CODES = `Some commands have codes of their own:
 | | Also 65 for another ensemble's disk, 74 for a failed disk |
 | \`status\` | 1 if the ensemble is degraded, 4 if it is down |
 | \`inspect\` | 2 for a corrupt file; 1 for all other errors, including usage errors |
-| \`import\`, \`mirror\` | 3 if the znodes were modified concurrently |
+| \`export\`, \`import\`, \`mirror\` | 3 if the znodes were modified concurrently |
 | \`lock\`, \`elect\`, \`run-once\` | their child's; 124 to 127; 125 for a usage error |`;
 
 const COMPLETION = `## Completion

@@ -176,7 +176,7 @@ const counterRunsOut: Alert = {
       kubernetes: [...shell("delete /queue").kubernetes, ...shell("create /queue").kubernetes],
     },
   ],
-  pages: ["security/limits.md", "tools/doctor.md"],
+  pages: ["reference/server-limits.md", "tools/doctor.md"],
 };
 
 export const dataAlerts = [treesDiffer, historyDamaged, quotaNearlyUsed, counterRunsOut];
