@@ -12,6 +12,8 @@ export const tenantReport = v.object({
   acl: text,
   revision: v.nullable(text),
   state: v.picklist(["Pending", "PathTaken", "Adopting", "Ready"]),
+  /** Present if its subtree is marked as a move's copy. A closed one is also `PathTaken`. */
+  is_copy: v.exactOptional(v.boolean()),
   usage: v.object({
     znodes: count,
     bytes: count,

@@ -66,7 +66,7 @@ export { describeRevocation, describeTenants } from "./security/describe-tenants
 export { findRevocations, withoutSecrets, type Revocation } from "./security/describe-tenants.ts";
 export { TenantPaths } from "./security/tenant-paths.ts";
 export { ruleOfTenant, rulesOfFile, shortHash, withTenantRules } from "./security/tenancy-rules.ts";
-export { loginsOf } from "./security/tenancy-rules.ts";
+export { closedCopies, findCopy, loginsOf } from "./security/tenancy-rules.ts";
 export type { FormerPath, LoginRule, TenancyRules, TenantRule } from "./security/tenancy-rules.ts";
 export { baseRevision, formatTenancy } from "./security/format-tenants.ts";
 export { LOGIN_ACCESS, tenantOfUser, userOfLogin } from "./security/tenants.ts";

@@ -299,6 +299,15 @@ describe("an earlier owner's data", () => {
     expect(await preview(early)).toMatch(NOT_OWNED);
   });
 
+  test("stays closed while it was a move's incomplete copy", async () => {
+    const { admin, mark, preview, setTenants } = await open(`${SHOP}shop.copy=/shop`);
+    await admin.create("/shop/part");
+    const early = await mark();
+    await setTenants(`${SHOP}shop.adoptCopy=true`);
+    expect(await preview(early)).toMatch(NOT_OWNED);
+    expect(await preview(await mark())).not.toMatch(NOT_OWNED);
+  });
+
   test("stays closed if its owner had shared the root", async () => {
     const { admin, mark, preview, setTenants } = await open(`${EARLIER}bank.acl=Open`);
     await admin.setAcl("/shop", [{ perms: Perms.all, id: { scheme: "sasl", id: "shop" } }]);

@@ -1,6 +1,6 @@
 /** How a learner follows the recorded rules: which logins count, and which sessions end. */
 import { readFileSync } from "node:fs";
-import { expect, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { DigestMd5Initiator } from "../../src/auth/index.ts";
 import { nullLogger } from "../../src/base/index.ts";
 import { MISSING_TENANTS, parseTenancy, rulesOfFile } from "../../src/config/index.ts";
@@ -275,6 +275,34 @@ test.each([
   pass(0);
   expect(client.received).toContain("reply 1");
   expect(tenantsOf(client)).toBe(isPublished ? 1 : 0);
+});
+
+describe("Restored rules that admit a login to a copy", () => {
+  const ARRIVING = "old\nshop.copy=/shop";
+
+  test.each([
+    ["does not list the copy", "old", false],
+    ["lists it", ARRIVING, true],
+  ])("make its client wait, or not, if the new file %s", (_, text, isAnswered) => {
+    const { server } = start("", rulesWith(ARRIVING));
+    Object.assign(server.processor.authenticator.settings, { tenantsFile: fileWith(text) });
+    const client = server.clientWithSession();
+    logIn(client, "old");
+    client.getData(1, "/");
+    server.commitAll();
+    expect(client.received.includes("reply 1")).toBe(isAnswered);
+  });
+
+  test.each([
+    ["whose file is missing", parseTenancy(MISSING_TENANTS, "tenants"), false],
+    ["that is read-only", fileWith("old"), true],
+  ])("do not admit it on a server %s", (_, file, isReadOnly) => {
+    const hashAfter = (text: string) => {
+      const { tree } = start("", rulesWith(text)).server;
+      return new RulesInForce(nullLogger).choose(tree, file, isReadOnly)?.tenants[0]?.passwordHash;
+    };
+    expect([hashAfter(ARRIVING), hashAfter("old")]).toEqual(["", expect.stringMatching(/./u)]);
+  });
 });
 
 test("rules in format 1 are read, and their passwords work", () => {

@@ -20,6 +20,7 @@ export type Rule = Parameters<typeof stateOfTenant>[0] & {
 export interface Rules {
   readonly tenants: readonly Rule[];
   readonly formerPaths: readonly Pick<Rule, "name" | "path">[];
+  readonly copies?: readonly Pick<Rule, "name" | "path">[];
 }
 
 /** Reads the data of the znode with the rules. Undefined if it has none. */

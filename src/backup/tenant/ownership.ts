@@ -11,6 +11,9 @@ export function wasOwned(tree: DataTree, tenant: LiveTenant, decode: DecodeRules
   const root = tree.getNode(rule.path);
   if (root === undefined) return false;
   const rules = decode(tree.getNode(TENANCY_PATH)?.data ?? null) ?? NO_RULES;
+  // A move had not finished its copy, or had left this one behind.
+  if (rules.copies?.some(({ name, path }) => name === rule.name && path === rule.path))
+    return false;
   const then = rules.tenants.find(({ name }) => name === rule.name);
   // With `adopt`, any ACL would do. The root gets the tenant's entry when an adoption is complete.
   const hasRoot = stateOfTenant({ ...rule, acl: "Open", adopt: false }, tree.aclOf(root));

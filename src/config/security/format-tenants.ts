@@ -4,13 +4,14 @@ import { formatLiteral } from "../syntax/literal-values.ts";
 import { FORMAT_2, type FurtherLogin, type Tenancy, type Tenant } from "./tenants.ts";
 
 /** Returns the text that `parseTenancy` reads as `tenancy`. */
-export function formatTenancy({ closeRoot, tenants }: Tenancy): string {
+export function formatTenancy({ closeRoot, tenants, copies = [] }: Tenancy): string {
   const lines = tenants.flatMap(({ logins = [], ...tenant }) => {
     const older = new Set(linesOf(inFormat1(tenant, logins.length > 0)));
     const newer = [tenant, ...logins].flatMap(linesOf).filter((line) => !older.has(line));
     return [...older, ...newer.map((line) => FORMAT_2 + line)];
   });
-  return [`closeRoot=${closeRoot}`, ...lines, ""].join("\n");
+  const marks = copies.map(({ name, path }) => FORMAT_2 + formatLiteral(`${name}.copy`, path));
+  return [`closeRoot=${closeRoot}`, ...lines, ...marks, ""].join("\n");
 }
 
 /** Returns a revision without the part after a `+`, which stands for the further logins. */
@@ -18,7 +19,7 @@ export function baseRevision(revision: string): string {
   return revision.split("+", 1)[0] ?? revision;
 }
 
-function inFormat1(tenant: Tenant, hasLogins: boolean): Tenant {
+function inFormat1({ adoptCopy: _newer, ...tenant }: Tenant, hasLogins: boolean): Tenant {
   const { adopt, identities, revision } = tenant;
   return {
     ...tenant,

@@ -26,12 +26,39 @@ export interface FormerPath extends Pick<Tenant, "name" | "path"> {
   readonly isRevoked?: true;
 }
 
+/** A subtree that has only a stale or incomplete copy of its tenant's data. */
+export interface MarkedCopy extends Pick<Tenant, "name" | "path"> {
+  /** Whether the file does not list it. The tenant then has no logins at this path. */
+  readonly isClosed?: true;
+}
+
 export interface TenancyRules {
   /** The same for all files that say the same. It would help to guess passwords. */
   readonly fileHash: string;
   readonly closeRoot: boolean;
   readonly tenants: readonly TenantRule[];
   readonly formerPaths: readonly FormerPath[];
+  /** Absent if there are none. */
+  readonly copies?: readonly MarkedCopy[];
+}
+
+export function findCopy(
+  copies: readonly MarkedCopy[] | undefined,
+  { name, path }: Pick<Tenant, "name" | "path">,
+): MarkedCopy | undefined {
+  return copies?.find((one) => one.name === name && one.path === path);
+}
+
+/**
+ * Returns the marked copies that a file neither lists nor adopts. Its writer takes them for the
+ * tenant's data, as after a restore to the middle of a move.
+ */
+export function closedCopies(recorded: TenancyRules | undefined, file: TenancyRules): MarkedCopy[] {
+  if (recorded?.copies === undefined) return [];
+  const adopting = file.tenants.filter(({ adopt, adoptCopy }) => adopt || adoptCopy);
+  const known = new Set([...(file.copies ?? []), ...adopting].map(({ name, path }) => name + path));
+  const unknown = recorded.copies.filter(({ name, path }) => !known.has(name + path));
+  return unknown.map((copy) => ({ ...copy, isClosed: true }));
 }
 
 /** Returns 132 bits, in characters that a znode's name may have. */
@@ -44,7 +71,7 @@ const rulesOfFiles = new WeakMap<Tenancy, TenancyRules>();
 export function rulesOfFile(file: Tenancy): TenancyRules {
   const known = rulesOfFiles.get(file);
   if (known !== undefined) return known;
-  const { closeRoot } = file;
+  const { closeRoot, copies } = file;
   const tenants = file.tenants.map(({ logins, ...own }): TenantRule => {
     return { ...hashPasswords(own), ...(logins && { logins: logins.map(hashPasswords) }) };
   });
@@ -53,8 +80,9 @@ export function rulesOfFile(file: Tenancy): TenancyRules {
     const logins = identities.map(({ scheme, id }) => `${scheme}:${id}`);
     return JSON.stringify([Object.entries(fields).sort(), logins.sort()]);
   });
-  const fileHash = shortHash([closeRoot, ...lines.sort()].join("\n"));
-  const rules = { fileHash, closeRoot, tenants, formerPaths: [] };
+  const marks = (copies ?? []).map(({ name, path }) => name + path);
+  const fileHash = shortHash([closeRoot, ...lines.sort(), ...marks.sort()].join("\n"));
+  const rules = { fileHash, closeRoot, tenants, formerPaths: [], ...(copies && { copies }) };
   rulesOfFiles.set(file, rules);
   return rules;
 }

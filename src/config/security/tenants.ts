@@ -40,6 +40,8 @@ export interface Tenant extends Proofs, Partial<Limits> {
   readonly acl: "Enforced" | "Open";
   /** Whether it may take over a subtree that was not created for it. */
   readonly adopt: boolean;
+  /** Like `adopt`, but only for its own subtree that is marked as a copy. */
+  readonly adoptCopy?: true;
   /** The most znodes at and below `path`, and the most bytes of their paths and data. */
   readonly znodes?: number;
   readonly bytes?: number;
@@ -51,6 +53,8 @@ export interface Tenancy {
   /** Whether only superusers may change `/`, and create or delete its children. */
   readonly closeRoot: boolean;
   readonly tenants: readonly Tenant[];
+  /** The subtrees to mark as stale or incomplete copies of a tenant's data. Absent without any. */
+  readonly copies?: readonly Pick<Tenant, "name" | "path">[];
   /** Whether it stands for `MISSING_TENANTS`. */
   readonly isMissing?: true;
 }
@@ -68,6 +72,8 @@ const PASSWORDS = ["password", "previousPassword"] as const;
 const TEXTS = [...PASSWORDS, "revision"] as const;
 const NUMBERS = ["znodes", "bytes", ...LIMIT_NAMES] as const;
 const FIELDS = ["path", "acl", "adopt", "identity", ...TEXTS, ...NUMBERS];
+/** The operator writes these for a move. `copy` has a path, and needs no other field. */
+const MOVE_FIELDS = ["copy", "adoptCopy"];
 const LOGIN_FIELDS = ["access", "identity", ...PASSWORDS];
 const NAME = /^(?!super(?:$|\+))[A-Za-z0-9][\w.-]{0,127}(?:\+[A-Za-z0-9][\w-]{0,62})?$/u;
 
@@ -117,7 +123,8 @@ export function parseTenancy(text: string, file: string): Tenancy {
   for (const entry of entries) {
     const [, name = "", field = entry.key] = /^(.+)\.([^.]+)$/u.exec(entry.key) ?? [];
     const known = name.includes("+") ? LOGIN_FIELDS : FIELDS;
-    const isKnown = known.includes(field.replace(/^identity\d+$/u, "identity")) && NAME.test(name);
+    const all = known === FIELDS ? [...known, ...MOVE_FIELDS] : known;
+    const isKnown = all.includes(field.replace(/^identity\d+$/u, "identity")) && NAME.test(name);
     if (!isKnown && entry.key !== "closeRoot") {
       const nearest = NAME.test(name) ? nearestName(field, known) : null;
       const hint = nearest ? `such as ${name}.${nearest}` : `with a field of: ${known.join(", ")}`;
@@ -135,10 +142,22 @@ export function parseTenancy(text: string, file: string): Tenancy {
   }
   const closeRoot = readChoice(byName.get("")?.get("closeRoot"), BOOLEANS, refuse) === "true";
   byName.delete("");
+  const copies = takeCopies(byName);
   const reading = { paths: new TenantPaths(), isGenerated, refuse };
   const byTenant = Map.groupBy(byName, ([user]) => tenantOfUser(user));
   const tenants = Array.from(byTenant, ([name, users]) => readTenant(name, users, reading));
-  return { closeRoot, tenants };
+  return { closeRoot, tenants, ...(copies.length > 0 && { copies }) };
+}
+
+/** Removes the fields `copy`, and the names that have no other. */
+function takeCopies(byName: Map<string, Map<string, Property>>): Pick<Tenant, "name" | "path">[] {
+  return [...byName].flatMap(([name, fields]) => {
+    const path = fields.get("copy")?.value;
+    if (path === undefined) return [];
+    fields.delete("copy");
+    if (fields.size === 0) byName.delete(name);
+    return { name, path };
+  });
 }
 
 function readEntries(text: string, file: string): { entries: Property[]; lines: string[] } {
@@ -185,7 +204,12 @@ function readTenant(name: string, users: readonly [string, Fields][], reading: R
   if (acl === "Enforced" && !fields.has("password") && identities.length + logins.length === 0)
     throw refuse(path, `${name}.password or ${name}.identity to be set too`);
   const adopt = readChoice(fields.get("adopt"), BOOLEANS, refuse) === "true";
-  const optional = { ...Object.fromEntries(numbers), ...readTexts(fields) };
+  const adoptCopy = readChoice(fields.get("adoptCopy"), BOOLEANS, refuse) === "true";
+  const optional = {
+    ...Object.fromEntries(numbers),
+    ...readTexts(fields),
+    ...(adoptCopy && { adoptCopy }),
+  };
   const tenant = { name, path: path.value, identities, acl, adopt, ...optional };
   return logins.length === 0 ? tenant : { ...tenant, logins };
 }

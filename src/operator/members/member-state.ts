@@ -78,7 +78,7 @@ function toReportedTls(tls: Whole["tls"]): ReportedTls {
 }
 
 function toReportedTenant(tenant: NonNullable<Whole["tenants"]>[number]): ReportedTenant {
-  const { name, revision, state, usage } = tenant;
+  const { name, revision, state, usage, is_copy: isCopy } = tenant;
   const { znodes, bytes, previous_password_connections: outdatedConnections } = usage;
-  return { name, revision, state, znodes, bytes, outdatedConnections };
+  return { name, revision, state, znodes, bytes, outdatedConnections, ...(isCopy && { isCopy }) };
 }

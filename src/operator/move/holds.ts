@@ -6,7 +6,8 @@
  *   stops their sessions. One that has locks ends only when its client knows, or has timed out.
  * - `arriving`: the target accepts the copier's password, and new ones that nobody knows yet. So
  *   the switch waits for no member: it only publishes those.
- * - `switching`: the target also accepts the logins that were known before.
+ * - `switching`: the target also accepts the logins that were known before, and removes the mark
+ *   of the copy from its data.
  */
 import { createHmac } from "node:crypto";
 import * as v from "valibot";

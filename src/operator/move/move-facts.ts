@@ -22,10 +22,8 @@ export interface Side {
   readonly digest: string;
   /** What the members' Secret has for the claim. */
   readonly hold: Hold | undefined;
-  /** Whether a backup of the ensemble would show that the subtree is only a copy. */
-  readonly isAnnotatedCopy: boolean;
   /** The tenant of that Secret, once every member that may serve enforces it. */
-  readonly tenant: Pick<ReportedTenant, "state" | "znodes" | "bytes"> | undefined;
+  readonly tenant: Pick<ReportedTenant, "state" | "isCopy" | "znodes" | "bytes"> | undefined;
   /** Undefined while no member serves. */
   readonly hasOldMembers: boolean | undefined;
 }

@@ -12,7 +12,6 @@ import { ENSEMBLE } from "../objects/resources.ts";
 import { entryOf, readOwnSecret } from "../objects/secrets.ts";
 import { isWatched, type Claim } from "../objects/tenant-claims.ts";
 import { tenantOf, userOf } from "../tenant-grants.ts";
-import { readAnnotatedCopies } from "../tenants/copies-annotation.ts";
 import { memberSecretOf, readRecords } from "../tenants/member-secret.ts";
 import { ownerOf } from "../tenants/record-keeper.ts";
 import { askMembers, mayServe, readCa } from "../tenants/served-tenants.ts";
@@ -42,17 +41,17 @@ export async function observeSide(
   const reader = new FreshReader(tools.client);
   const key = keyOf(name);
   const isSeen = isWatched(name.namespace, tools.namespaces);
-  const object = isSeen ? await reader.get(ENSEMBLE, name) : undefined;
-  const owner = ownerOf(object);
+  const owner = ownerOf(isSeen ? await reader.get(ENSEMBLE, name) : undefined);
   const grant = owner?.ensemble.spec.tenancy?.tenants?.find((one) => userOf(one) === claim.user);
   // A team without a grant does not learn whether the ensemble exists.
-  if (object === undefined || owner === null || grant === undefined) {
+  if (owner === null || grant === undefined) {
     const wanted = `a grant with the namespace ${claim.namespace} and the name ${claim.name}`;
     return { problem: `Ensemble ${key} must run under this operator, and have ${wanted}` };
   }
-  const { path, acl, znodes = Infinity, bytes = Infinity } = tenantOf(grant);
+  const { path, acl, adopt, znodes = Infinity, bytes = Infinity } = tenantOf(grant);
   if (acl !== "Enforced")
     return { problem: `Clients without a login cannot be stopped. Set acl: Enforced on ${key}` };
+  if (adopt) return { problem: `A copy would count as the data. Remove adopt on ${key}` };
   const { ensemble, uid } = owner;
   const { connectString, tlsConnectString, tls } = ensemble.status ?? {};
   const needsCertificate = tlsConnectString !== undefined && tls?.clientAuthentication === "Need";
@@ -71,7 +70,6 @@ export async function observeSide(
     digest: hashOf([uid, server, ca, salt, claim.spec.clientCertificateSecretName]),
     sessionTimeoutMsMax: sessionTimeoutMsMaxOf(owner),
     hold: holds?.[claim.user],
-    isAnnotatedCopy: readAnnotatedCopies(object)?.[claim.user] !== undefined,
     password: logins[claim.user]?.password ?? "",
     ...(await observeMembers({ ...tools, owner, secret }, claim, run)),
   };

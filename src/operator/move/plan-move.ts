@@ -95,14 +95,16 @@ function planCopier(facts: Granted): MoveStep {
   if (seen === undefined || seen.state === "Pending" || seen.state === "Adopting") return WAIT;
   const isOwn = copies.includes(copyOf(target));
   const isEmpty = seen.znodes <= 1 && seen.bytes <= bytesOf(target.path);
-  if (seen.state === "PathTaken" || !(isOwn || isEmpty)) {
+  const isForeign = seen.state === "PathTaken" && seen.isCopy !== true;
+  if (isForeign || !(isOwn || isEmpty)) {
     const what = `${target.path} on ${target.key} is not a copy that this claim has left`;
     return tell(move, `${what}. Ask its owner to delete it, or to grant another path`, true);
   }
   if (!isOwn) return record(move, { copies: withCopy(copies, target) });
   if (copier.exists) return enter(facts, move, "Copying", "Starting the copier");
-  if (!target.isAnnotatedCopy)
-    return tell(move, `Waiting for the operator to record the copy on Ensemble ${target.key}`);
+  // The mark precedes the first copy in the target's log, so any restore that has one has both.
+  if (seen.isCopy !== true || seen.state !== "Ready")
+    return tell(move, `Waiting for the members of ${target.key} to mark ${target.path} as a copy`);
   return isOpen(source) ? { kind: "startCopier" } : WAIT;
 }
 

@@ -222,6 +222,8 @@ export interface ReportedTenant {
   readonly name: string;
   readonly revision: string | null;
   readonly state: "Pending" | "PathTaken" | "Adopting" | "Ready";
+  /** Whether the data marks its subtree as a move's copy. A closed one is also `PathTaken`. */
+  readonly isCopy?: boolean;
   readonly znodes: number;
   readonly bytes: number;
   /** The connections that only its previous password admits. */

@@ -8,14 +8,14 @@ import { TENANTS_ENTRY, memberTenantsName } from "../desired/tenancy.ts";
 import { HOLD, withHold, type Hold } from "../move/holds.ts";
 import { hashOf } from "../objects/applied-children.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
-import { tenantOf } from "../tenant-grants.ts";
+import { tenantOf, userOf } from "../tenant-grants.ts";
 import { FURTHER_LOGIN, LOGIN, type FurtherRecord, type Login } from "./logins.ts";
 import { entryOf, parseJson } from "../objects/secrets.ts";
 
 const RECORDS_ENTRY = "records.json";
 
-/** By user name. `home` is the key of the ensemble that had the data. */
-export const COPIES = v.record(v.string(), v.object({ pathHash: v.string(), home: v.string() }));
+/** `home` is the key of the ensemble that had the data. */
+const COPY = v.object({ pathHash: v.string(), home: v.string() });
 
 /**
  * The operator of 0.6.0 reads only format 1. So a later format only adds keys, has its number in
@@ -29,7 +29,7 @@ const RECORDS = v.object({
   revoked: v.exactOptional(v.array(v.string())),
   further: v.optional(v.record(v.string(), FURTHER_LOGIN)),
   holds: v.optional(v.record(v.string(), HOLD)),
-  copies: v.optional(COPIES),
+  copies: v.optional(v.record(v.string(), COPY)),
 });
 
 export interface Records {
@@ -44,7 +44,7 @@ export interface Records {
   /** Of the tenants that are moving, by user name; undefined if there are none. Since format 2. */
   readonly holds?: Readonly<Record<string, Hold>> | undefined;
   /** The subtrees that moves have left, by user name; undefined without any. Since format 2. */
-  readonly copies?: Readonly<v.InferOutput<typeof COPIES>> | undefined;
+  readonly copies?: Readonly<Record<string, v.InferOutput<typeof COPY>>> | undefined;
 }
 
 export function memberSecretOf(owner: Owner): Child["metadata"] {
@@ -72,8 +72,10 @@ export function tenantsOf({ owner, records }: Recorded): Tenant[] {
     if (password === undefined) return [];
     const hold = holds[granted.name];
     const usual = { ...granted, password, ...(previousPassword && { previousPassword }) };
-    const tenant = hold === undefined ? usual : withHold(usual, hold, salt);
-    const revision = hashOf([salt, tenant]);
+    const held = hold === undefined ? usual : withHold(usual, hold, salt);
+    // The switch waits for the revision, and need not wait for the removal of the mark.
+    const revision = hashOf([salt, held]);
+    const tenant = hold?.role === "switching" ? ({ ...held, adoptCopy: true } as const) : held;
     const more = byTenant.get(granted.name)?.map((user) => loginOf(user, further[user]!));
     if (more === undefined || hold?.role === "stopped") return { ...tenant, revision };
     return { ...tenant, logins: more, revision: `${revision}+${hashOf([salt, more])}` };
@@ -88,9 +90,12 @@ function loginOf(
 }
 
 export function textsOf(recorded: Recorded): Labels {
-  const { closeRoot = false } = recorded.owner.ensemble.spec.tenancy ?? {};
-  const file = formatTenancy({ closeRoot, tenants: tenantsOf(recorded) });
+  const { closeRoot = false, tenants: grants = [] } = recorded.owner.ensemble.spec.tenancy ?? {};
   const { further, holds, copies } = recorded.records;
+  const marked = grants
+    .map((grant) => ({ name: userOf(grant), path: grant.path }))
+    .filter(({ name }) => copies?.[name] !== undefined);
+  const file = formatTenancy({ closeRoot, tenants: tenantsOf(recorded), copies: marked });
   const extendedTo = (further ?? holds ?? copies) && 2;
   return {
     [TENANTS_ENTRY]: file,

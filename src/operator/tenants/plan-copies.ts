@@ -1,6 +1,6 @@
 /**
- * Remembers which subtrees of an ensemble are only copies that moves have left. A claim that is
- * created again, as by Velero, has lost its status, and must not get such a copy as its data.
+ * Decides which subtrees of an ensemble are only copies that moves have left. The members mark them
+ * in their data, and keep them closed if a restore or a new claim loses these records.
  */
 import { keyOf } from "../../kube/index.ts";
 import type { Grant } from "../api/tenancy-schema.ts";
@@ -19,10 +19,10 @@ interface Known {
   readonly last: Records;
 }
 
-/** A subtree is a copy until a move switches to it, or its grant ends. */
+/** A subtree is a copy until a move switches to it, or its grant adopts it. */
 export function planCopies(grants: ReadonlyMap<string, Grant>, known: Known): Records["copies"] {
-  const copies = [...grants].flatMap(([user, { path }]) => {
-    if (known.holds?.[user]?.role === "switching") return [];
+  const copies = [...grants].flatMap(([user, { path, adopt }]) => {
+    if (adopt === true || known.holds?.[user]?.role === "switching") return [];
     const claim = known.awayOf.get(user);
     if (claim?.status.copies?.includes(copyOf({ uid: known.uid, path })) === true)
       return [[user, { pathHash: hashOf(path), home: keyOf(claim.home) }] as const];
@@ -35,10 +35,14 @@ export function planCopies(grants: ReadonlyMap<string, Grant>, known: Known): Re
 /** Returns the report on a claim that names an ensemble with a copy; otherwise undefined. */
 export function reportOnCopy(claim: Claim, { copies }: Records): Report | undefined {
   const copy = copies?.[claim.user];
-  if (copy === undefined) return undefined;
+  return (
+    copy && describeCopy(claim, `Create the claim again with ${copy.home}, which had the data`)
+  );
+}
+
+export function describeCopy({ home }: Claim, advice: string): Report {
   const message =
-    `Ensemble ${keyOf(claim.home)} has only a stale or incomplete copy from a move. ` +
-    `Create the claim again with ${copy.home}, which had the data. ` +
-    "To use the copy instead, ask for the grant to be removed and added again";
+    `Ensemble ${keyOf(home)} has only a stale or incomplete copy from a move. ${advice}. ` +
+    "To use the copy instead, ask for adopt in the grant";
   return { phase: "MoveBlocked", message };
 }

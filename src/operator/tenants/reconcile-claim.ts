@@ -10,6 +10,7 @@ import type { ReportedTenant } from "../plan/ensemble-observed.ts";
 import { healthOf } from "../plan/health.ts";
 import { claimSecretName, findTemplateProblem, type ClaimReading } from "./claim-secret.ts";
 import { overlapEndMsOf, wantsRotation, type Login } from "./logins.ts";
+import { describeCopy } from "./plan-copies.ts";
 import { publishFurther, type FurtherContext } from "./publish-further-logins.ts";
 import { loadedBy, mayServe } from "./served-tenants.ts";
 
@@ -51,6 +52,10 @@ export async function reconcileClaim(claim: Claim, context: ClaimContext): Promi
   const isFree = isNew && seen.state === "PathTaken" && claim.status.secretName === undefined;
   const home = isFree ? undefined : claim.home;
   const facts = { path, previousPassword, ensemble: home, quota: { znodes, bytes }, ...usage };
+  if (seen.state === "PathTaken" && seen.isCopy === true) {
+    const advice = "Have it restored to another time, or claim the Ensemble that has the data";
+    return { ...describeCopy(claim, advice), facts };
+  }
   if (seen.state !== "Ready")
     return { phase: seen.state, message: describeState(seen.state, tenant), facts };
   if (isNew && claim.status.ensemble === undefined)
@@ -58,7 +63,7 @@ export async function reconcileClaim(claim: Claim, context: ClaimContext): Promi
   await secrets.publish(claim, context, reading.live);
   const secretName = claimSecretName(claim);
   const further = await publishFurther(claim, context);
-  const all = { ...facts, ...afterPublishing(claim), secretName, logins: further.logins };
+  const all = { ...facts, ...afterPublishing(claim, seen), secretName, logins: further.logins };
   // An overlap ends on time, whatever has happened to the team's own Secret.
   const failures = [...("failure" in reading ? [reading.failure] : []), ...further.failures];
   const refusal = failures.map(describeRefusal).find(Boolean) ?? findTemplateProblem(claim);
@@ -75,9 +80,10 @@ export async function reconcileClaim(claim: Claim, context: ClaimContext): Promi
   return { phase: "AwaitsOverlap", message: `${message} to end it earlier`, facts: all };
 }
 
-/** The Secret names this ensemble now, which completes a switch to it. */
-function afterPublishing({ status: { move } }: Claim): TenantStatus {
-  return move?.step === "Switching" ? { move: { ...move, step: "Switched" } } : {};
+/** The Secret names this ensemble now. That completes a switch, once the copy's mark is removed. */
+function afterPublishing({ status: { move } }: Claim, { isCopy }: ReportedTenant): TenantStatus {
+  if (move?.step !== "Switching" || isCopy === true) return {};
+  return { move: { ...move, step: "Switched" } };
 }
 
 function describeRefusal(failure: unknown): string | undefined {

@@ -34,11 +34,6 @@ export interface Claimed {
   readonly suspended: readonly string[];
 }
 
-interface Cached extends Claimed {
-  /** Those in the ensemble's annotation. They count only if all records are lost. */
-  readonly copies: Records["copies"];
-}
-
 interface Plan extends Claimed {
   readonly records: Records;
   /** For each claim that has a grant. */
@@ -97,7 +92,7 @@ export class RecordKeeper {
   }
 
   /** Brings the members' Secret up to date. Returns null for an ensemble without tenancy. */
-  async store(cached: Cached): Promise<StoredPlan | null> {
+  async store(cached: Claimed): Promise<StoredPlan | null> {
     const key = keyOf(cached.owner.ensemble.metadata);
     const stored = this.#stored.get(key) ?? { reads: this.#options.newReads(key) };
     this.#stored.set(key, stored);
@@ -114,7 +109,7 @@ export class RecordKeeper {
     this.#options.secrets.keepOnly(key, []);
   }
 
-  async #recallOrUpdate(cached: Cached, stored: Stored): Promise<StoredPlan | null> {
+  async #recallOrUpdate(cached: Claimed, stored: Stored): Promise<StoredPlan | null> {
     const version = hashOf([cached.owner.uid, cached.owner.ensemble.status?.acceptedSpec]);
     const { reads, last } = stored;
     const secret = reads.isCurrent && last?.version === version ? last.secret : undefined;
@@ -129,7 +124,7 @@ export class RecordKeeper {
     return plan;
   }
 
-  async #update(cached: Cached, reader: ObjectGetter): Promise<StoredPlan | null> {
+  async #update(cached: Claimed, reader: ObjectGetter): Promise<StoredPlan | null> {
     const { client, mayAct } = this.#options;
     const { ensemble, uid } = cached.owner;
     const key = keyOf(ensemble.metadata);
@@ -147,8 +142,7 @@ export class RecordKeeper {
       this.#known.set(key, { uid, records: null });
       return null;
     }
-    const { copies } = cached;
-    const before = readRecords(live) ?? last ?? { salt: randomSecret(), logins: {}, copies };
+    const before = readRecords(live) ?? last ?? { salt: randomSecret(), logins: {} };
     let plan = await this.#plan(cached, before, false);
     // The caches only show that there is something to do. They may lack a claim or a grant.
     if (!isStoredIn(live, plan))

@@ -78,7 +78,10 @@ export function hasAllLogins(member: Member, tenant: Tenant): boolean {
 function hasOthers(member: Member, tenants: readonly Tenant[]): boolean {
   const loaded = member.report?.tenants;
   if (loaded === undefined) return false;
-  return loaded.length !== tenants.length || tenants.some((one) => !hasAllLogins(member, one));
+  const isLate = (one: Tenant): boolean =>
+    !hasAllLogins(member, one) ||
+    (one.adoptCopy === true && loadedBy(member, one)?.isCopy === true);
+  return loaded.length !== tenants.length || tenants.some(isLate);
 }
 
 /**

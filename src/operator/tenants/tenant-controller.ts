@@ -23,7 +23,6 @@ import type { SecretWatch } from "../objects/secret-watch.ts";
 import { TENANT, claimsOn, ensemblesOf, isMoving } from "../objects/tenant-claims.ts";
 import { isWatched, readClaim, type Claim } from "../objects/tenant-claims.ts";
 import { ClaimReadings } from "./claim-readings.ts";
-import { annotateCopies, readAnnotatedCopies } from "./copies-annotation.ts";
 import { UNCLAIMED } from "./logins.ts";
 import { tenantsOf } from "./member-secret.ts";
 import { reportOnCopy } from "./plan-copies.ts";
@@ -154,7 +153,7 @@ export class TenantController extends ControllerBase {
       return { requeueAfterMs: REFUSED_MS, isPoll: true };
     const claims = this.claimsOn(name) ?? [];
     const owner = ownerOf(object);
-    if (object === undefined || owner === null) {
+    if (owner === null) {
       const isSeen = isWatched(name.namespace ?? "", namespaces);
       const why = isSeen ? "does not exist, or is not running" : "is in an unwatched namespace";
       const report = { phase: "EnsembleUnavailable", message: `Ensemble ${key} ${why}` };
@@ -162,8 +161,7 @@ export class TenantController extends ControllerBase {
       const due = isSeen ? claims : claims.filter(({ status }) => !status.phase);
       return this.#reportAll(due, () => report);
     }
-    const copies = readAnnotatedCopies(object);
-    const claimed = { owner, claims, copies, suspended: this.cache.suspended };
+    const claimed = { owner, claims, suspended: this.cache.suspended };
     const stored = await this.#records.store(claimed).catch(async (error: unknown) => {
       if (isSuspension(error)) throw error;
       if (error instanceof KubeError && error.code === "CONFLICT") throw error;
@@ -172,20 +170,7 @@ export class TenantController extends ControllerBase {
       });
       throw error;
     });
-    await this.#annotate(object, stored);
     return stored === null ? this.#reportAll(claims, notGranted) : this.#serve(stored, run);
-  }
-
-  /** A failure delays only the start of a copier. The next run tries again. */
-  async #annotate(ensemble: KubeObject, stored: StoredPlan | null): Promise<void> {
-    const { client, logger } = this.#options;
-    try {
-      await annotateCopies(client, ensemble, stored?.records.copies);
-    } catch (error) {
-      if (!(error instanceof KubeError) || error.code === "CANCELLED") throw error;
-      if (error.code === "CONFLICT") return;
-      logger.warn("Cannot annotate the copies", { ensemble: keyOf(ensemble.metadata), error });
-    }
   }
 
   async #serve(plan: StoredPlan, run: WorkRun): Promise<WorkResult> {

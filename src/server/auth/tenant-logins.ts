@@ -1,5 +1,5 @@
 /** Finds the tenants that a client's logins prove, by the rules in force. */
-import { loginsOf, rulesOfFile, shortHash } from "../../config/index.ts";
+import { closedCopies, findCopy, loginsOf, rulesOfFile, shortHash } from "../../config/index.ts";
 import type {
   AuthSettings,
   LoginRule,
@@ -81,9 +81,11 @@ export class TenantLogins {
   isDisputed(proofs: readonly Id[]): boolean {
     const { tenancy, tenantsFile } = this.#settings;
     const nameOf = ({ tenant, isReadOnly }: Grant): string => `${tenant.name} ${isReadOnly}`;
-    const namesBy = (rules: TenancyRules | undefined): string =>
-      [...new Set(grantsFor(proofs, rules).map(nameOf))].sort().join();
-    return namesBy(tenantsFile && rulesOfFile(tenantsFile)) !== namesBy(tenancy);
+    const namesOf = (grants: Grant[]): string => [...new Set(grants.map(nameOf))].sort().join();
+    const file = tenantsFile && rulesOfFile(tenantsFile);
+    const closed = file && closedCopies(tenancy, file);
+    const own = grantsFor(proofs, file).filter(({ tenant }) => !findCopy(closed, tenant));
+    return namesOf(own) !== namesOf(grantsFor(proofs, tenancy));
   }
 
   /** Whether the rules in force come from another file, and grant nothing for these proofs. */

@@ -1,9 +1,9 @@
 /** Chooses the rules that a server enforces: those in its tree, wherever there are any. */
 import { messageOf, type Logger } from "../../base/index.ts";
-import { rulesOfFile } from "../../config/index.ts";
-import type { LoginRule, Tenancy, TenancyRules, TenantRule } from "../../config/index.ts";
+import { closedCopies, findCopy, rulesOfFile } from "../../config/index.ts";
+import type { Tenancy, TenancyRules, TenantRule } from "../../config/index.ts";
 import { stateOfTenant, type DataTree } from "../../tree/index.ts";
-import { NO_FILE, decodeRules, findRecord, succeed } from "./rules-record.ts";
+import { NO_FILE, decodeRules, findRecord, succeed, withCommonLogins } from "./rules-record.ts";
 
 /** The rules of a server that has never seen a record. */
 interface Unrecorded {
@@ -23,7 +23,7 @@ export class RulesInForce {
   /** The last that a quorum has decided; without `rules`, to have no tenants. */
   #decided: { readonly rules: TenancyRules | undefined } | undefined;
   #unrecorded: Unrecorded | undefined;
-  #readOnly: { decided: TenancyRules; file: Tenancy; rules: TenancyRules } | undefined;
+  #narrowed: { decided: TenancyRules; file: Tenancy; rules: TenancyRules } | undefined;
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -36,7 +36,8 @@ export class RulesInForce {
     if (this.#decided === undefined) return this.#beforeRecord(tree, file);
     // If the record is gone, the files restore it. Until then, a stale one must not count.
     const { rules } = this.#decided;
-    return rules && isReadOnly && !file.isMissing ? this.#withoutQuorum(rules, file) : rules;
+    const isNarrowed = file.isMissing ? rules?.copies !== undefined : isReadOnly;
+    return rules && isNarrowed ? this.#narrow(rules, file) : rules;
   }
 
   #read(tree: DataTree): void {
@@ -77,35 +78,20 @@ export class RulesInForce {
     return this.#unrecorded.rules;
   }
 
-  /** No change of the rules reaches a read-only server, so its file can take logins away. */
-  #withoutQuorum(decided: TenancyRules, file: Tenancy): TenancyRules {
-    if (this.#readOnly?.decided !== decided || this.#readOnly.file !== file) {
+  /**
+   * No change of the rules reaches a read-only server, so its file can take logins away. A missing
+   * file closes only the copies: the rules may be restored ones, whose move has ended since.
+   */
+  #narrow(decided: TenancyRules, file: Tenancy): TenancyRules {
+    if (this.#narrowed?.decided !== decided || this.#narrowed.file !== file) {
       const own = new Map(rulesOfFile(file).tenants.map((tenant) => [tenant.name, tenant]));
-      const tenants = decided.tenants.map((one) => withCommonLogins(one, own.get(one.name)));
-      this.#readOnly = { decided, file, rules: { ...decided, tenants } };
+      const closed = closedCopies(decided, rulesOfFile(file));
+      const tenants = decided.tenants.map((one) => {
+        if (findCopy(closed, one)) return withCommonLogins(one);
+        return file.isMissing ? one : withCommonLogins(one, own.get(one.name));
+      });
+      this.#narrowed = { decided, file, rules: { ...decided, tenants } };
     }
-    return this.#readOnly.rules;
+    return this.#narrowed.rules;
   }
-}
-
-/** Returns `tenant` with only those logins that `other` has too. */
-function withCommonLogins(tenant: TenantRule, other?: TenantRule): TenantRule {
-  const logins = tenant.logins?.map((login) => {
-    const same = other?.logins?.find(({ name }) => name === login.name);
-    return withCommonProofs(login, same);
-  });
-  return { ...withCommonProofs(tenant, other), ...(logins && { logins }) };
-}
-
-function withCommonProofs<Of extends TenantRule | LoginRule>(login: Of, other?: Of): Of {
-  const common = (hash = ""): string =>
-    hash === other?.passwordHash || hash === other?.previousPasswordHash ? hash : "";
-  return {
-    ...login,
-    passwordHash: common(login.passwordHash),
-    previousPasswordHash: common(login.previousPasswordHash),
-    identities: login.identities.filter(({ scheme, id }) =>
-      other?.identities.some((one) => one.scheme === scheme && one.id === id),
-    ),
-  };
 }

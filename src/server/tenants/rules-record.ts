@@ -2,15 +2,16 @@
  * The tenants' rules in the tree (decision 0041). ZooKeeper and 0.6.0 store these znodes like any
  * other.
  *
- * - `/zookeeper/tenants`: the rules in force as gzipped JSON. Format 2 adds `logins`. While tenants
- *   are switched off, it has the last rules with an empty `fileHash`, or is empty.
+ * - `/zookeeper/tenants`: the rules in force as gzipped JSON. Format 2 adds `logins` and `copies`.
+ *   While tenants are switched off, it has the last rules with an empty `fileHash`, or is empty.
  * - `file-ID` below it: the `fileHash` of that voter's file; empty if it has no file.
  * - `session-ID.MARK` below it: an ephemeral znode for each login of a session.
  * - `restored-NAME` below it: that tenant's last finished restore, as `{"format":1,"id":ID}`.
  */
 import { gunzipSync, gzipSync } from "node:zlib";
 import * as v from "valibot";
-import { LOGIN_ACCESS, type FormerPath, type TenancyRules } from "../../config/index.ts";
+import { LOGIN_ACCESS, closedCopies, findCopy } from "../../config/index.ts";
+import type { FormerPath, LoginRule, TenancyRules, TenantRule } from "../../config/index.ts";
 import { TENANCY_PATH, stateOfTenant, type DataTree, type ZNode } from "../../tree/index.ts";
 import { Perms, isSameAcl, type Acl } from "../../wire/index.ts";
 
@@ -47,6 +48,9 @@ const record = v.object({
   formerPaths: v.array(
     v.object({ name: text, path: text, isRevoked: v.exactOptional(v.literal(true)) }),
   ),
+  copies: v.exactOptional(
+    v.array(v.object({ name: text, path: text, isClosed: v.exactOptional(v.literal(true)) })),
+  ),
 });
 
 /** Returns the znode with the rules, unless it is missing or a client has made it. */
@@ -63,8 +67,8 @@ export function encodeRules(rules: TenancyRules | undefined): Buffer {
 export function decodeRules(data: Buffer | null): TenancyRules | undefined {
   if (data === null || data.length === 0) return undefined;
   const json = gunzipSync(data, { maxOutputLength: JSON_BYTES_MAX }).toString("utf8");
-  const { fileHash, closeRoot, tenants, formerPaths } = v.parse(record, JSON.parse(json));
-  return { fileHash, closeRoot, tenants, formerPaths };
+  const { fileHash, closeRoot, tenants, formerPaths, copies } = v.parse(record, JSON.parse(json));
+  return { fileHash, closeRoot, tenants, formerPaths, ...(copies && { copies }) };
 }
 
 /** Returns `next` with the paths that it leaves behind, and the earlier ones that still exist. */
@@ -84,7 +88,41 @@ export function succeed(
     .map(({ name, path, isRevoked }): FormerPath => {
       return isRevoked && !names.has(name) ? { name, path, isRevoked } : { name, path };
     });
-  return { ...next, formerPaths };
+  return withCopies(before, { ...next, formerPaths }, tree);
+}
+
+/** A mark outlasts the file that has set it, until its subtree is adopted or deleted. */
+function withCopies(
+  before: TenancyRules | undefined,
+  next: TenancyRules,
+  tree: DataTree,
+): TenancyRules {
+  const closed = closedCopies(before, next).filter(({ path }) => tree.getNode(path) !== undefined);
+  if (closed.length === 0) return next;
+  const tenants = next.tenants.map((one) => (findCopy(closed, one) ? withCommonLogins(one) : one));
+  return { ...next, tenants, copies: [...closed, ...(next.copies ?? [])] };
+}
+
+/** Returns `tenant` with only those logins that `other` has too. */
+export function withCommonLogins(tenant: TenantRule, other?: TenantRule): TenantRule {
+  const logins = tenant.logins?.map((login) => {
+    const same = other?.logins?.find(({ name }) => name === login.name);
+    return withCommonProofs(login, same);
+  });
+  return { ...withCommonProofs(tenant, other), ...(logins && { logins }) };
+}
+
+function withCommonProofs<Of extends TenantRule | LoginRule>(login: Of, other?: Of): Of {
+  const common = (hash = ""): string =>
+    hash === other?.passwordHash || hash === other?.previousPasswordHash ? hash : "";
+  return {
+    ...login,
+    passwordHash: common(login.passwordHash),
+    previousPasswordHash: common(login.previousPasswordHash),
+    identities: login.identities.filter(({ scheme, id }) =>
+      other?.identities.some((one) => one.scheme === scheme && one.id === id),
+    ),
+  };
 }
 
 /** Whether a subtree that these rules have closed is still closed. */

@@ -1,7 +1,7 @@
 /** Each tenant's state, and its usage beside its limits. Connections are those of this server. */
 import type { TenantReport } from "../../admin/index.ts";
 import { forEachInSteps, type Stream } from "../../base/index.ts";
-import { ruleOfTenant, type Limits, type ServerConfig } from "../../config/index.ts";
+import { findCopy, ruleOfTenant, type Limits, type ServerConfig } from "../../config/index.ts";
 import { NodeKind, stateOfTenant, type DataTree } from "../../tree/index.ts";
 import { parentPath } from "../../wire/index.ts";
 import type { Accounts } from "../accounts/index.ts";
@@ -34,11 +34,16 @@ export function* reportTenants(
     const limits = rules.get(ruleOfTenant(name));
     const usage = accounts.usageByRule.get(ruleOfTenant(name));
     const { count, bytes } = tree.usageOf(path);
+    const state = isBlocked(tree, path)
+      ? "PathTaken"
+      : stateOfTenant(tenant, root && tree.aclOf(root));
+    const copy = state === "PathTaken" ? undefined : findCopy(tenancy.copies, tenant);
     yield {
       ...{ name, path, acl },
       // A revision is reported once it is in force, and SASL has its passwords on this server too.
       revision: loaded.get(name) === revision ? revision : null,
-      state: isBlocked(tree, path) ? "PathTaken" : stateOfTenant(tenant, root && tree.aclOf(root)),
+      state: copy?.isClosed ? "PathTaken" : state,
+      ...(copy && { is_copy: true }),
       usage: {
         ...{ znodes: count, bytes },
         ...{ connections: usage?.connections ?? 0, watches: usage?.watches ?? 0 },

@@ -3,7 +3,7 @@
  * @module-tag slow
  */
 import { describe, expect, test } from "vitest";
-import { readAnnotatedCopies } from "../../../src/operator/tenants/copies-annotation.ts";
+import { parseTenancy } from "../../../src/config/index.ts";
 import type { Stored } from "../../kube/support/fake-api-server.ts";
 import { textsOf } from "../reconcile/support/team.ts";
 import { CERTIFICATE, LOGINS, ModelWorld } from "./support/model-world.ts";
@@ -26,10 +26,15 @@ async function whenBlocked(world: ModelWorld, message: string): Promise<void> {
   expect(site.server.all("jobs")).toEqual([]);
 }
 
-function expectClosed({ site }: ModelWorld, copy: string, home: string): void {
+function hasTenant({ site }: ModelWorld, ensemble: string): boolean {
+  return parseTenancy(site.fileOf(ensemble)!, "").tenants.some(({ name }) => name === USER);
+}
+
+function expectClosed(world: ModelWorld, copy: string, home: string): void {
+  const { site } = world;
   expect(site.phase).toBe("MoveBlocked");
   expect(site.message).toContain(`Create the claim again with ${home}/${home}`);
-  expect(site.fileOf(copy)).not.toContain(USER);
+  expect(hasTenant(world, copy)).toBe(false);
 }
 
 describe("A move", () => {
@@ -40,7 +45,7 @@ describe("A move", () => {
     site.claim("west");
     await world.whenHome("west");
     await world.pass(5);
-    expect(site.fileOf("east")).not.toContain(USER);
+    expect(hasTenant(world, "east")).toBe(false);
     expect(ensembles.east.writes).not.toEqual([]);
     expect(ensembles.west.admits(CERTIFICATE)).toBe(true);
     expect(site.fileOf("west")).not.toContain("previousPassword");
@@ -106,6 +111,7 @@ describe("It is blocked, while the source serves,", () => {
     ["without a grant", (world) => world.grant("west", null), "have a grant with the namespace"],
     ["by another team's grant", (world) => world.grant("west", { name: "b" }), "have a grant"],
     ["by an Open grant", (world) => world.grant("west", { acl: "Open" }), "Set acl: Enforced"],
+    ["by an adopting grant", (world) => world.grant("west", { adopt: true }), "Remove adopt"],
     ["by the quota", (world) => world.grant("west", { quota: { znodes: 1 } }), "allows 1 znodes"],
     ["by a source of 0.6.0", ({ ensembles }) => (ensembles.east.isOld = true), "east has members"],
     ["by a target of 0.6.0", ({ ensembles }) => (ensembles.west.isOld = true), "west has members"],
@@ -210,6 +216,13 @@ describe("A stop", () => {
   });
 });
 
+test("A copier starts only once its target is marked as a copy", async () => {
+  const world = await ModelWorld.open();
+  world.site.claim("west");
+  await world.until(() => world.site.server.all("jobs").length > 0);
+  expect(world.ensembles.west.reports().get(1)?.tenants).toMatchObject([{ isCopy: true }]);
+});
+
 test("A copier that does not answer is reported only once it has had time to listen", async () => {
   const world = await ModelWorld.open();
   const { site } = world;
@@ -286,7 +299,7 @@ describe("A claim that is created again, without its status,", () => {
     await world.whenHome("west");
   });
 
-  test("does not get the incomplete copy at the target, until the grant is new", async () => {
+  test("does not get the incomplete copy at the target, until the grant adopts it", async () => {
     const world = await ModelWorld.open();
     const { site } = world;
     world.startsPods = false;
@@ -297,7 +310,9 @@ describe("A claim that is created again, without its status,", () => {
     world.grant("west", null);
     await world.until(() => site.phase === "NotGranted");
     world.grant("west", {});
-    await world.until(() => site.fileOf("west")?.includes(USER) === true);
+    await world.until(() => site.phase === "MoveBlocked");
+    world.grant("west", { adopt: true });
+    await world.until(() => site.phase === "Ready");
   });
 
   test("needs a new password of its own, also if it was deleted during a stop", async () => {
@@ -310,103 +325,108 @@ describe("A claim that is created again, without its status,", () => {
   });
 });
 
-describe("After Velero has restored both Ensembles and the claim,", () => {
+describe("After a restore", () => {
   /** The objects return without their status, and the operator's Secrets do not return. */
-  async function restore(world: ModelWorld, ensemble: string): Promise<void> {
+  async function restoreObjects(world: ModelWorld, ensemble: string): Promise<void> {
     const { site } = world;
     await site.stopOperator();
-    const saved = site.server.all("ensembles");
     for (const plural of ["ensembles", "ensembletenants", "secrets"])
       for (const { metadata } of site.server.all(plural))
         site.server.remove(plural, metadata.name, metadata.namespace);
     await world.pass(5);
-    for (const { metadata, ...rest } of saved) {
-      const { name, namespace = "", annotations } = metadata;
-      site.server.create("ensembles", { ...rest, metadata: { name, namespace, annotations } });
-    }
+    for (const name of ["east", "west"] as const) world.grant(name, {});
     site.claim(ensemble);
     site.startOperator();
-    await world.pass(5);
+    await world.pass(15);
   }
 
-  test("the incomplete copy at the target stays closed, and the source serves", async () => {
-    const world = await ModelWorld.open();
-    world.startsPods = false;
+  /** Returns a function that restores the target's data to the middle of the copy. */
+  async function moveWest(world: ModelWorld): Promise<() => void> {
+    const { west } = world.ensembles;
     world.site.claim("west");
+    await world.until(() => west.writes.length > 0);
+    const restore = west.save();
+    await world.whenHome("west");
+    return restore;
+  }
+
+  function expectMarked({ site, ensembles, proofs }: ModelWorld, copy: "east" | "west"): void {
+    expect(site.phase).toBe("MoveBlocked");
+    expect(site.message).toContain(`${copy}/${copy} has only a stale or incomplete copy`);
+    expect([...proofs].filter((one) => ensembles[copy].admits(one))).toEqual([]);
+  }
+
+  test("of the running target, the incomplete copy is closed until it is adopted", async () => {
+    const world = await ModelWorld.open(LOGINS);
+    const { site, ensembles } = world;
+    const restoreData = await moveWest(world);
+    restoreData();
+    await world.hurry(40);
+    expectMarked(world, "west");
+    world.grant("west", { adopt: true });
+    await world.until(() => site.phase === "Ready");
+    world.grant("west", {});
+    await world.pass(5);
+    expect(ensembles.west.admits(site.secret()["password"]!)).toBe(true);
+  });
+
+  test("of data from before the switch and objects from after it, it is closed", async () => {
+    const world = await ModelWorld.open();
+    const restoreData = await moveWest(world);
+    restoreData();
+    await restoreObjects(world, "west");
+    expectMarked(world, "west");
+    expect(world.site.secret()).toEqual({});
+  });
+
+  test("during the copy, the target stays closed, and the claim may name the source", async () => {
+    const world = await ModelWorld.open();
+    const { site } = world;
+    world.startsPods = false;
+    site.claim("west");
     await world.whenStep("Copying");
-    await restore(world, "west");
-    expectClosed(world, "west", "east");
-    await world.restartOperatorAfter(1);
-    await world.pass(2);
-    expectClosed(world, "west", "east");
-    await restore(world, "east");
+    await restoreObjects(world, "west");
+    expectMarked(world, "west");
+    site.claim("east");
     await world.whenHome("east");
+    world.startsPods = true;
+    site.claim("west");
+    await world.whenHome("west");
   });
 
   test("the target of a finished move serves, and its stale copy stays closed", async () => {
     const world = await ModelWorld.open();
-    world.site.claim("west");
+    await moveWest(world);
+    await restoreObjects(world, "west");
     await world.whenHome("west");
-    await restore(world, "west");
-    await world.whenHome("west");
-    await restore(world, "east");
-    expectClosed(world, "east", "west");
-  });
-});
-
-describe("The annotation with an Ensemble's copies", () => {
-  const KEY = "ensemble.dev/tenant-copies";
-  const westOf = ({ site }: ModelWorld) => site.server.get("ensembles", "west", "west")!;
-
-  test("is read as format 1 has stored it", () => {
-    const text = '{"copies":{"shop.app":{"home":"east/east","pathHash":"ab12"}},"format":1}';
-    const metadata = { name: "west", annotations: { [KEY]: text } };
-    expect(readAnnotatedCopies({ metadata } as never)).toEqual({
-      "shop.app": { home: "east/east", pathHash: "ab12" },
-    });
+    await restoreObjects(world, "east");
+    expectMarked(world, "east");
   });
 
-  test("is written before a copier starts, and its refusal affects no client", async () => {
+  test("data that has blocked a move is no copy", async () => {
     const world = await ModelWorld.open();
-    const { site } = world;
-    const refusal = { code: 403, reason: "Forbidden", message: "not today" };
-    site.server.refuses = ({ verb, path }) =>
-      verb === "PATCH" && path.includes("/ensembles/") ? refusal : null;
+    const { site, ensembles } = world;
+    ensembles.west.writes.push(-1);
     site.claim("west");
-    await world.pass(10);
-    expect(site.message).toContain("to record the copy on Ensemble west/west");
-    expect(site.server.all("jobs")).toEqual([]);
-    expect(world.ensembles.east.admits(site.secret()["password"]!)).toBe(true);
-    site.server.refuses = () => null;
-    await world.whenHome("west");
-    expect(JSON.stringify(westOf(world))).not.toContain(USER);
-  });
-
-  test("is added once for a record that only the members' Secret has", async () => {
-    const world = await ModelWorld.open();
-    const { site } = world;
-    world.startsPods = false;
-    site.claim("west");
-    await world.whenStep("Copying");
-    await site.stopOperator();
-    site.server.remove("ensembletenants", "app", "shop");
-    world.grant("west", {});
-    expect(westOf(world).metadata["annotations"]).toBeUndefined();
-    const count = site.server.requests.length;
-    site.startOperator();
-    await world.hurry(70);
-    const text = (westOf(world).metadata["annotations"] as Record<string, string>)[KEY]!;
-    expect(JSON.parse(text)).toMatchObject({
-      format: 1,
-      copies: { [USER]: { home: "east/east" } },
-    });
-    const later = site.server.requests.slice(count);
-    const writes = later.filter(({ verb, path }) => verb !== "GET" && path.includes("/ensembles/"));
-    expect(writes).toHaveLength(1);
+    await whenBlocked(world, "is not a copy");
+    await restoreObjects(world, "west");
+    expect(site.phase).toBe("Ready");
   });
 });
 
 describe("The switch", () => {
+  test("publishes the Secret before the target has removed the mark of the copy", async () => {
+    const world = await ModelWorld.open({}, (one) => {
+      for (const name of ["east", "west"] as const) one.grant(name, { identities: [] });
+    });
+    const { site, ensembles } = world;
+    site.claim("west");
+    await world.until(() => site.secret()["ENSEMBLE_SERVER"]!.startsWith("west"));
+    const [tenant] = ensembles.west.reports().get(1)!.tenants!;
+    expect([site.status.move?.step, tenant?.isCopy]).toEqual(["Switching", true]);
+    await world.whenHome("west");
+  });
+
   test.each(["east", "west"] as const)("waits for a silent member of the %s", async (side) => {
     const world = await ModelWorld.open();
     world.site.claim("west");
@@ -426,7 +446,7 @@ describe("The switch", () => {
     world.grant("east", null);
     await world.pass(10);
     expect(site.status).toMatchObject({ ensemble: { name: "east" }, move: { step: "Waiting" } });
-    expect([site.fileOf("east"), site.fileOf("west")].join()).not.toContain(USER);
+    expect([hasTenant(world, "east"), hasTenant(world, "west")]).toEqual([false, false]);
     world.grant("east", {});
     await world.whenHome("west");
   });
@@ -438,7 +458,7 @@ describe("The switch", () => {
     await world.whenStep("Stopping");
     site.server.remove("ensembletenants", "app", "shop");
     await world.pass(10);
-    expect([site.fileOf("east"), site.fileOf("west")].join()).not.toContain(USER);
+    expect([hasTenant(world, "east"), hasTenant(world, "west")]).toEqual([false, false]);
     expect(site.server.all("jobs")).toEqual([]);
     site.claim("east");
     await world.whenHome("east");

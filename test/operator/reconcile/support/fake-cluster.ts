@@ -7,7 +7,7 @@
 import { createHash } from "node:crypto";
 import { hashText } from "../../../../src/base/index.ts";
 import { podSpecOf } from "../../../../src/kube/index.ts";
-import { parseTenancy } from "../../../../src/config/index.ts";
+import { findCopy, parseTenancy } from "../../../../src/config/index.ts";
 import { parseStagingOrder } from "../../../../src/operator/desired/member-orders.ts";
 import { canonicalJson } from "../../../../src/operator/objects/canonical-json.ts";
 import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
@@ -385,8 +385,11 @@ export class FakeCluster {
     const atStart = { saslStep, hasExternalPort: /externalPort=/u.test(data?.["zoo.cfg"] ?? "") };
     const name = `${ensemble}-member-tenants`;
     const file = this.#server.get("secrets", name)?.["data"]?.["tenants.cfg"] as string | undefined;
-    const mounted = file === undefined ? null : parseTenancy(atob(file), name).tenants;
-    const tenants = secretNames.includes(name) ? mounted : undefined;
+    const tenancy = file === undefined ? undefined : parseTenancy(atob(file), name);
+    const mounted = tenancy?.tenants.map((one) => {
+      return findCopy(tenancy.copies, one) ? { ...one, isCopy: true } : one;
+    });
+    const tenants = secretNames.includes(name) ? (mounted ?? null) : undefined;
     const operatorDigests = data?.["zoo.cfg"].match(/(?<=operatorDigest=).*/giu) ?? [];
     const live = { tls, digest, tenants, operatorDigests };
     return { ensembleUid: uid, founders, copyOf, ...live, ...atStart, ...restore };

@@ -48,7 +48,7 @@ export interface MemberSettings {
   /** It changes only at a start, too. @default false */
   readonly hasExternalPort?: boolean;
   /** Undefined without tenancy, and null while their file is missing. */
-  readonly tenants?: readonly Tenant[] | null | undefined;
+  readonly tenants?: readonly (Tenant & { readonly isCopy?: boolean })[] | null | undefined;
   readonly image?: string | undefined;
   /** The main one comes first. */
   readonly operatorDigests?: readonly string[] | undefined;
@@ -503,8 +503,8 @@ export class FakeMembers implements MemberAccess {
     const { tenants } = this.#alive.get(sid) ?? {};
     if (tenants === undefined) return undefined;
     const unused = { state: "Ready", znodes: 1, bytes: 5, outdatedConnections: 0 } as const;
-    return (tenants ?? []).map(({ name, revision = null }) => {
-      return { name, revision, ...unused, ...this.tenantReports[name] };
+    return (tenants ?? []).map(({ name, revision = null, isCopy = false }) => {
+      return { name, revision, isCopy, ...unused, ...this.tenantReports[name] };
     });
   }
 
