@@ -9,6 +9,7 @@ import path from "node:path";
 import { ConfigError } from "../../config/index.ts";
 import { Folder, StorageError, VERSION_FOLDER, nodeFiles } from "../../storage/index.ts";
 import {
+  SESSION_KEY_NAME,
   peekFolders,
   peekVolume,
   saveActiveConfig,
@@ -113,6 +114,8 @@ export async function takeCopy(
       await saveActiveConfig(folder, formatQuorumConfig(makeQuorumConfig({ servers, version })));
     }
   }
+  // It would resume the source's sessions. The copy's first leader generates another.
+  await folder.removeInOrder([SESSION_KEY_NAME]);
   // The copy's first leader starts a new history. A volume that was copied later than the others
   // may be ahead of that leader, and discards the extra transactions.
   const { isIncomplete, cause = "lost" } = (await peekVolume(settings)) ?? plainVolume;

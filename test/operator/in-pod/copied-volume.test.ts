@@ -105,6 +105,17 @@ describe("The order to take a copy", () => {
     await prepareMember(config, 1, false, HOME);
   });
 
+  test("deletes the source's session key, and later keeps the copy's own", async () => {
+    const { file, take } = lay(lines("prod/zk"));
+    const key = file("sessionKey.json");
+    writeFileSync(key, "of the source");
+    await take("new");
+    expect(existsSync(key)).toBe(false);
+    writeFileSync(key, "its own");
+    await take("new");
+    expect(existsSync(key)).toBe(true);
+  });
+
   test("keeps the order of memberships, also after a crash in the middle", async () => {
     const older = lay(lines("prod/zk"), { version: "300000006" });
     const newer = lay(lines("prod/zk"));
