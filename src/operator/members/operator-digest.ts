@@ -10,7 +10,7 @@ export interface OperatorPasswords {
   readonly published: string;
   /** The next or the previous one, during a rotation. */
   readonly second: string | undefined;
-  /** The ensemble's first password. It stays the salt of the hashes in pod templates. */
+  /** The salt of the hashes in pod templates: the first password, or a random text in a clone. */
   readonly first: string;
 }
 

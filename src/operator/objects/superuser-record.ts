@@ -12,11 +12,18 @@ import { entryOf, parseJson } from "./secrets.ts";
 
 const ENTRY = "record.json";
 const PASSWORD = v.pipe(v.string(), v.nonEmpty());
-const RECORD = v.object({ format: v.literal(1), first: PASSWORD, login: loginSchema(PASSWORD) });
+const RECORD = v.object({
+  format: v.literal(1),
+  first: PASSWORD,
+  madeFor: v.optional(v.string()),
+  login: loginSchema(PASSWORD),
+});
 
 export interface SuperuserRecord {
   /** See `OperatorPasswords`. */
   readonly first: string;
+  /** The `namespace/name` of the ensemble that had these passwords first. Unknown from 0.6.0. */
+  readonly madeFor?: string | undefined;
   readonly login: Login;
 }
 

@@ -3,7 +3,7 @@
  * test lets an ensemble serve, and then rewrites its objects as if they had come from "prod".
  * @module-tag slow
  */
-import { afterEach, expect, test } from "vitest";
+import { afterEach, describe, expect, test } from "vitest";
 import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";
 import type { Json, Stored } from "../../kube/support/fake-api-server.ts";
 import { World } from "./support/world.ts";
@@ -56,7 +56,12 @@ function begin(spec: Json = {}): void {
 }
 
 const fromProd = (text: string) =>
-  text.replaceAll("default/zk", "prod/zk").replaceAll(".default.svc", ".prod.svc");
+  text
+    .replaceAll("default/zk", "prod/zk")
+    .replaceAll(".default.svc", ".prod.svc")
+    .replace(/(?<="record\.json":")[^"]+/u, (data) =>
+      btoa(atob(data).replace("default/", "prod/")),
+    );
 const ofOldRelease = (text: string) => text.replaceAll(HOME, "example.com/unused");
 
 /** Makes members exit as they do with a copied volume, until their pods are replaced. */
@@ -99,6 +104,71 @@ test.each([
   expect(same).toEqual(["archiver.cfg"]);
   expect(atob(first["quorum-ca.pem"]!)).toBe(atob(first["tls.crt"]!));
   expect(atob(first["client-ca.pem"]!)).toBe(atob(first["tls.crt"]!));
+});
+
+describe("The superuser's password of the source", () => {
+  const password = () => atob(dataOf("secrets", "zk-admin")["password"]!);
+  const textOfSecrets = () =>
+    ["zk-admin", "zk-admin-state"]
+      .flatMap((name) => Object.values(dataOf("secrets", name)).map((data) => atob(data)))
+      .join();
+
+  async function expectReplaced(copied: string): Promise<void> {
+    await untilReady();
+    await world.until(() => world.condition("PasswordRotated") === "True/Rotated");
+    const own = password();
+    await world.upgradeOperator(world.image);
+    for (let step = 0; step < 50; step += 1) await world.step();
+    const members = world.members();
+    expect([members.refusing(copied), members.refusing(own)]).toEqual([[1, 2, 3], []]);
+    expect([password(), members.lockouts]).toEqual([own, 0]);
+    expect(textOfSecrets()).not.toContain(copied);
+  }
+
+  test.each([false, true])("is replaced once in a copy, with restarts: %s", async (restarts) => {
+    await restore(KINDS, fromProd);
+    world.server.remove("secrets", "zk-admin-state");
+    world.restartsOperator = restarts;
+    const copied = password();
+    begin({ superuser: { overlapSeconds: 86_400 } });
+    await expectOwnEnsemble();
+    await expectReplaced(copied);
+  });
+
+  test("does not lock the operator out of a copy with members of 0.6.0", async () => {
+    await restore(KINDS, fromProd);
+    world.members().withoutRotation.add(world.image);
+    const copied = password();
+    begin();
+    await expectOwnEnsemble();
+    expect([world.members().refusing(password()), world.members().lockouts]).toEqual([[], 0]);
+    await world.upgradeOperator("ensemble:2.0.0");
+    await expectReplaced(copied);
+  });
+
+  test("is reported in an immutable Secret of 0.6.0, until that is deleted", async () => {
+    await restore(KINDS, fromProd);
+    const { server } = world;
+    const copied = password();
+    server.remove("secrets", "zk-admin-state");
+    const data = { username: btoa("operator"), password: btoa(copied) };
+    server.patch("secrets", server.get("secrets", "zk-admin")!, { immutable: true, data });
+    begin();
+    await expectOwnEnsemble();
+    await world.until(() => world.condition("PasswordRotated") === "False/SecretImmutable");
+    server.delete("secrets", "zk-admin");
+    await expectReplaced(copied);
+  });
+
+  test.each([
+    ["is restored under its own name", KINDS, (text: string) => text],
+    ["has copied only the volumes", [CLAIMS], fromProd],
+  ])("causes no rotation in an ensemble that %s", async (_, kinds, change) => {
+    await restore(kinds, change);
+    begin();
+    await untilReady();
+    expect(status().conditions?.map(({ type }) => type)).not.toContain("PasswordRotated");
+  });
 });
 
 test("no pod starts with the source's identity if only the claims are copied", async () => {

@@ -9,6 +9,7 @@ import type { Ensemble } from "../../api/index.ts";
 import { SUPERUSER_OVERLAP_SECONDS } from "../../api/superuser-schema.ts";
 import { adminSecretName, adminStateName } from "../../desired/identity.ts";
 import type { Owner } from "../../desired/index.ts";
+import { homeOf } from "../../desired/member-names.ts";
 import type { OperatorPasswords } from "../../members/operator-digest.ts";
 import { canonicalJson } from "../../objects/canonical-json.ts";
 import { assertOurs } from "../../objects/child-writer.ts";
@@ -97,10 +98,11 @@ export class Superuser {
     if (this.#problem !== null) return { reason: "SecretRefused", message: this.#problem };
     if (this.#record === undefined) return null;
     const { first, login } = this.#record;
-    const { generation, overlapSeconds } = wishOf(observation.ensemble);
+    const owner = { ensemble: observation.ensemble, uid: observation.object.metadata.uid };
+    const { overlapSeconds, ...wish } = wishOf(owner, this.#record);
     const { published } = this.#secrets;
     const secret = `Secret ${adminSecretName(observation.ensemble)}`;
-    const isWanted = generation > login.generation;
+    const isWanted = wish.isWanted(login);
     if (isUnpublished(login) && hasInflexibleMember(observation))
       return { reason: "AwaitsUpgrade", message: "Members of 0.6.0 cannot rotate the password" };
     if (isImmutable(published) && readPublished(published)?.login.password !== login.password)
@@ -152,8 +154,11 @@ export class Superuser {
       throw new OperatorError("INVALID_OBJECT", `Secret ${namespace}/${name} has no password`);
     }
     const password = randomSecret();
-    const { generation } = wishOf(owner.ensemble);
-    const record = { first: password, login: { uid: owner.uid, generation, password } };
+    const record = {
+      first: password,
+      madeFor: homeOf(owner.ensemble.metadata),
+      login: { uid: owner.uid, generation: generationOf(owner.ensemble), password },
+    };
     try {
       const created = await publishRecord(client, owner, record, undefined);
       this.#noteWrite("published", created);
@@ -167,9 +172,9 @@ export class Superuser {
   /** A new password is stored before anything else knows of it. */
   async #store(owner: Owner, { client, timers }: SuperuserTools): Promise<void> {
     if (this.#record === undefined) return;
-    const { first, login: known } = this.#record;
+    const { login: known } = this.#record;
     const { published, state } = this.#secrets;
-    const { generation, overlapSeconds } = wishOf(owner.ensemble);
+    const { isCopied, overlapSeconds, isWanted } = wishOf(owner, this.#record);
     const nowMs = timers.wallMs();
     const isDue = nowMs >= (findOverlapEndMs(known, overlapSeconds) ?? Infinity);
     this.#outdatedPod =
@@ -179,19 +184,24 @@ export class Superuser {
     // Without the Secret, no pod can have got the new password.
     const isHeld = published === undefined || this.#outdatedPod !== undefined;
     const request = {
-      ...{ uid: owner.uid, generation, password: randomSecret() },
+      ...{ uid: owner.uid, generation: generationOf(owner.ensemble), password: randomSecret() },
       overlapSeconds: isHeld ? Infinity : overlapSeconds,
-      isWanted: (login: Login) => generation > login.generation,
+      isWanted,
     };
     const login = advanceLogin(known, request, readPublished(published)?.login.password, nowMs);
-    this.#noteWrite("state", await storeRecord(client, owner, { first, login }, state));
-    this.#record = { first, login };
+    const hasOnlyOwn = login.uid === owner.uid && login.previousPassword === undefined;
+    const madeFor = hasOnlyOwn ? homeOf(owner.ensemble.metadata) : this.#record.madeFor;
+    // The source's first password may still be in force there.
+    const first = isCopied && login.uid !== known.uid ? randomSecret() : this.#record.first;
+    const record = { first, madeFor, login };
+    this.#noteWrite("state", await storeRecord(client, owner, record, state));
+    this.#record = record;
   }
 
   async #publish(owner: Owner, observation: Observation, tools: SuperuserTools): Promise<void> {
     if (this.#record === undefined) return;
     const { published } = this.#secrets;
-    const { first, login } = this.#record;
+    const { login } = this.#record;
     const nowMs = tools.timers.monotonicMs();
     this.#missingSinceMs = published === undefined ? (this.#missingSinceMs ?? nowMs) : null;
     const password = this.#passwords()?.published ?? login.password;
@@ -199,8 +209,8 @@ export class Superuser {
     const isAwaited = nowMs - (this.#missingSinceMs ?? -Infinity) < MISSING_MS_MAX;
     if (isEarly && isAwaited && !hasInflexibleMember(observation)) return;
     const shown = isEarly ? { uid: login.uid, generation: DISCARDED, password } : login;
-    const written = await publishRecord(tools.client, owner, { first, login: shown }, published);
-    this.#noteWrite("published", written);
+    const record = { ...this.#record, login: shown };
+    this.#noteWrite("published", await publishRecord(tools.client, owner, record, published));
   }
 
   #noteWrite(which: keyof AdminSecrets, secret: KubeObject): void {
@@ -231,7 +241,19 @@ function isDiscarded(login: Login, published: KubeObject | undefined): boolean {
   return published === undefined || isMarked;
 }
 
-function wishOf({ spec: { superuser } }: Ensemble) {
-  const { passwordGeneration = 1, overlapSeconds = SUPERUSER_OVERLAP_SECONDS } = superuser ?? {};
-  return { generation: passwordGeneration, overlapSeconds };
+function generationOf({ spec }: Ensemble): number {
+  return spec.superuser?.passwordGeneration ?? 1;
+}
+
+/** A clone's Secrets open its source, so it replaces their passwords as after a leak. */
+function wishOf({ ensemble, uid }: Owner, record: SuperuserRecord) {
+  const madeFor = record.madeFor ?? ensemble.status?.recovery?.copiedFrom?.ensemble;
+  const isCopied = madeFor !== undefined && madeFor !== homeOf(ensemble.metadata);
+  const { overlapSeconds = SUPERUSER_OVERLAP_SECONDS } = ensemble.spec.superuser ?? {};
+  return {
+    isCopied,
+    overlapSeconds: isCopied ? 0 : overlapSeconds,
+    isWanted: (login: Login): boolean =>
+      generationOf(ensemble) > login.generation || (isCopied && login.uid !== uid),
+  };
 }
