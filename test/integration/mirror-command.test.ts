@@ -77,6 +77,8 @@ test("--once uses identities from files, and leaves its conflicts in the status"
   const status = await run(0, "status", ...target);
   expect(status).toContain("State:    absent");
   expect(status).toContain(conflict);
+  expect(await run(3, "stop", ...target)).toContain(conflict);
+  expect(await run(0, "status", ...target)).toContain("State:    stopped");
   expect(await run(2, "start", east.servers, ...target)).toContain("expected servers and a path");
 });
 

@@ -2,9 +2,11 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { randomInt, seededRandom } from "../../src/base/index.ts";
 import { ZkError, type EnsembleClient } from "../../src/client/index.ts";
+import { formatHex } from "../../src/wire/index.ts";
 import { DEADLINE_MS } from "../support/deadline.ts";
 import { FAILOVER } from "../support/ensemble/timing.ts";
 import { Cable } from "./support/cable.ts";
+import { CommandRun } from "./support/command-run.ts";
 import { Site, mirrorOnce, soon, startMirror } from "./support/mirror-site.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
@@ -110,4 +112,40 @@ test("the leader dies in an ensemble that is one mirror's target and another's s
   await Promise.all([ensemble.kill(leader), churn(east, 50)]);
   await expectEqual(first, east, middle);
   await expectEqual(second, east, west);
+});
+
+test("a restore of the source does not roll the target back, and a restart is none", async () => {
+  const ensemble = await TestEnsemble.start(1);
+  onTestFinished(() => ensemble.dispose());
+  const [east, west] = [await Site.at(ensemble.connectString()), await Site.start()];
+  const restart = async (): Promise<void> => {
+    await ensemble.stop();
+    await ensemble.start("ensemble");
+  };
+  await east.create({ "/app/old": "1" });
+  const point = formatHex(east.client.lastZxidSeen);
+  await east.create({ "/app/new": "2" });
+  // A state of 0.6.0 has no mark.
+  await mirrorOnce(east, west);
+  const originPath = "/ensemble-mirror/%2Fapp/origin";
+  const stored = JSON.parse(String((await west.client.getData(originPath)).data)) as object;
+  await west.client.setData(originPath, JSON.stringify({ ...stored, restoreMark: undefined }));
+  const mirror = startMirror(east, west);
+  await mirror.reaches("following");
+  await restart();
+  await mirror.caughtUp();
+
+  await ensemble.stop();
+  const { dataFolder, zooCfgPath } = ensemble.member(1);
+  const restore = new CommandRun(".", "restore", dataFolder, "--zxid", point, "--into", zooCfgPath);
+  expect(await restore.exit, restore.output).toBe(0);
+  await ensemble.start("ensemble");
+  await expect(Promise.race([mirror.ended, mirror.caughtUp()])).rejects.toThrow("was restored");
+  await expect(mirrorOnce(east, west)).rejects.toThrow("was restored");
+  expect(await west.nodes()).toEqual({ "/app/old": "1", "/app/new": "2" });
+
+  await mirrorOnce(east, west, { acceptsSource: true });
+  expect(await west.nodes()).toEqual({ "/app/old": "1" });
+  await restart();
+  await mirrorOnce(east, west);
 });

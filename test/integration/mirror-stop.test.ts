@@ -114,6 +114,59 @@ test("'stop' searches the target only if no process confirms it", async () => {
   expect(await stopCommand(job)).toBe(true);
 });
 
+test("'stop' fails if the mirror has never caught up", async () => {
+  const job = await start([me]);
+  await runUntil(job, "create", signal).ended;
+  await expect(stopCommand(job)).rejects.toThrow("has never caught up");
+  await (await StoredState.open({ client: job.target.admin, root: job.root })).setStopped(false);
+  await runMirror(job);
+  await stopCommand(job);
+});
+
+test("'stop' names a problem that the process has only just found", async () => {
+  const job = await start([me]);
+  const following = Promise.withResolvers<undefined>();
+  const found = Promise.withResolvers<undefined>();
+  const status = new MirrorStatus("test", systemTimers, (event) => {
+    if (event.event === "phase" && event.phase === "following") following.resolve(undefined);
+    if (event.event === "problem") found.resolve(undefined);
+  });
+  const stop = new AbortController();
+  const ended = runMirror(job, { status, isOnce: false, stop: stop.signal });
+  await following.promise;
+  await job.target.admin.setData("/app/x", "foreign");
+  await found.promise;
+  await expect(stopCommand(job)).rejects.toThrow("conflict '/app/x'");
+  stop.abort();
+  await expect(ended).rejects.toThrow("Not copied");
+});
+
+test("a new process keeps the stored problems until it has compared everything", async () => {
+  const job = await start([me]);
+  await job.target.admin.create("/app", "old", { acl: [me] });
+  await job.target.admin.create("/app/x", "foreign");
+  await expect(runMirror(job)).rejects.toThrow("Not copied");
+  const stop = new AbortController();
+  const source = job.source.connect("super");
+  const getData = source.getData.bind(source);
+  source.getData = (path) => (path === "/app/x" ? new Promise(() => undefined) : getData(path));
+  await source.whenConnected();
+  const ended = runMirror(job, {
+    source: { root: "/app", connect: () => Promise.resolve(source) },
+    status: new MirrorStatus("next", systemTimers, () => undefined),
+    isOnce: false,
+    stop: stop.signal,
+  });
+  const state = await StoredState.open({ client: job.target.admin, root: job.root });
+  await expect.poll(async () => (await state.read("progress")).value.process).toBe("next");
+  await expect(stopCommand(job)).rejects.toThrow("conflict '/app/x'");
+  stop.abort();
+  await ended;
+  await state.setStopped(false);
+  await runMirror(job, { onConflict: "overwrite" });
+  await stopCommand(job);
+});
+
 test("a signal during the first copy locks the read-only parents", async () => {
   const job = await start();
   await runUntil(job, "create", signal).ended;

@@ -159,10 +159,11 @@ describe("access", () => {
     await east.client.setAcl("/app/a", creatorOnly);
     const acl = [...creatorOnly, { perms: Perms.read, id: { scheme: "world", id: "anyone" } }];
     await east.client.create("/app/hidden", "", { acl });
-    expect((await mirrorOnce(east, west)).problems()).toEqual([
-      "unreadable /app/a",
-      "unreadable /app/hidden",
-    ]);
+    const mirror = await mirrorOnce(east, west);
+    expect(mirror.problems()).toEqual(["unreadable /app/a", "unreadable /app/hidden"]);
+    const { problems } = mirror.status.progress();
+    const exposed = problems.filter(({ reason }) => reason.includes("copy is still readable"));
+    expect(exposed).toMatchObject([{ path: "/app/a" }]);
     expect(await west.nodes()).toEqual(nodes);
     const fixed = await east.acl("/app/a");
     await mirrorOnce(east, west, { acl: fixed, target: west.end("/app", identity) });
@@ -240,6 +241,32 @@ describe("refusals", () => {
     await startMirror(west, east).reaches("following");
     await state.setStopped(false);
     await expect(forth.ended).rejects.toThrow("bring deleted znodes back");
+  });
+
+  test("a mirror warns if it may not read the state of one that could copy back", async () => {
+    const next = await Site.start();
+    const warnings = async (root: string) => {
+      const sides = { source: west.end(root), target: next.end(root) };
+      const { events } = await mirrorOnce(west, next, sides);
+      return events.filter(({ event }) => event === "noReverseCheck");
+    };
+    await west.create({ "/other": "" });
+    await startMirror(east, west, { target: west.end("/app", identity) }).reaches("following");
+    expect(await warnings("/app")).toMatchObject([{ path: STATE }]);
+    expect(await next.nodes()).toEqual(nodes);
+    expect(await warnings("/other")).toEqual([]);
+    await west.client.setAcl("/ensemble-mirror", creatorOnly);
+    expect(await warnings("/app")).toMatchObject([{ path: "/ensemble-mirror" }]);
+  });
+
+  test("a mirror warns if it cannot detect a restore, and goes on", async () => {
+    const warnings = async () =>
+      (await mirrorOnce(east, west)).events.filter(({ event }) => event === "noRestoreCheck");
+    expect(await warnings()).toEqual([]);
+    await east.client.setAcl("/zookeeper", creatorOnly);
+    expect(await warnings()).toMatchObject([{ path: "/zookeeper" }]);
+    await east.client.setAcl("/zookeeper", openAcl);
+    expect(await warnings()).toEqual([]);
   });
 
   test("a mirror with filters is no obstacle to one in the other direction", async () => {

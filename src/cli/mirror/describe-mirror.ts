@@ -1,6 +1,7 @@
 /** The events and the status of a mirror as text for people. */
 import { describeExposed } from "../../subtree/index.ts";
-import type { MirrorEvent, Problem, StoredReport } from "../../subtree/mirror/index.ts";
+import { describeProblem } from "../../subtree/mirror/index.ts";
+import type { MirrorEvent, StoredReport } from "../../subtree/mirror/index.ts";
 
 const phaseTexts = {
   waiting: "Waiting",
@@ -26,6 +27,15 @@ export function describeEvent(event: MirrorEvent): string {
     }
     case "exposed":
       return `warning: ${describeExposed(event.path)}`;
+    case "noRestoreCheck": {
+      const risk = "a restore of the source would roll the target back too";
+      return `warning: cannot read '${event.path}' at the source, so ${risk}. Grant READ on it`;
+    }
+    case "noReverseCheck": {
+      const advice =
+        "Make sure that no mirror copies the target back, which revives deleted znodes";
+      return `warning: cannot read the mirror state '${event.path}' at the source. ${advice}`;
+    }
     case "listening":
       return `Serving metrics on port ${event.port}`;
     case "progress":
@@ -54,10 +64,6 @@ export function describeReport(report: StoredReport): string[] {
     ...problems.map((problem) => `  ${describeProblem(problem)}`),
     ...(unlisted > 0 ? [`  and ${unlisted} more, which the mirror's output lists`] : []),
   ];
-}
-
-function describeProblem({ kind, path, reason }: Problem): string {
-  return `${kind} '${path}': ${reason}`;
 }
 
 function describeLag(seconds: number | null): string {

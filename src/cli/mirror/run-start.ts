@@ -17,6 +17,7 @@ import type { MirrorDeps, StartFlags } from "./mirror-flags.ts";
 import { readEndpoint } from "./read-endpoint.ts";
 
 const PROGRESS_MS = 10_000;
+const WARNINGS = ["protected", "exposed", "noRestoreCheck", "noReverseCheck"];
 const CONFLICT_ADVICE =
   "To resolve conflicts, use --on-conflict overwrite. Unlike deleting a znode, it preserves " +
   "ensemble.acl.inherit protection. It also deletes znodes that the source lacks";
@@ -33,7 +34,7 @@ export async function runStart(
   const report = (event: MirrorEvent): void => {
     const time = new Date(deps.clock.wallMs()).toISOString();
     const line = `${time} ${describeEvent(event)}`;
-    if (["protected", "exposed"].includes(event.event) && flags.json !== true) output.remark(line);
+    if (WARNINGS.includes(event.event) && flags.json !== true) output.remark(line);
     else output.result({ time, ...event }, () => [line]);
     if (hasAdvised || event.event !== "problem" || event.kind !== "conflict") return;
     hasAdvised = true;

@@ -7,6 +7,6 @@ export { MirrorStatus, type MirrorEvent } from "./mirror-status.ts";
 export { Mirror } from "./mirror.ts";
 export { PathFilter } from "./path-filter.ts";
 export { readReport, type StoredReport } from "./read-report.ts";
-export { isReserved, type Problem } from "./state-format.ts";
+export { describeProblem, isReserved } from "./state-format.ts";
 export { stopMirror } from "./stop-mirror.ts";
 export { StoredState } from "./stored-state.ts";

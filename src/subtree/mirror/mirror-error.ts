@@ -24,14 +24,20 @@ export class MirrorError extends CodedError<MirrorErrorCode> {
 /** The failure of a stop that leaves these relative paths unlocked. */
 export function interimAclsError(root: string, subpaths: readonly string[]): MirrorError {
   const count = countOf(subpaths.length, "znode");
-  const unlisted = subpaths.length - LISTED_MAX;
+  const paths = subpaths.map((subpath) => pathAt(root, subpath));
   const lines = [
     `The mirror into '${root}' is stopped, but ${count} may still have an interim ACL:`,
-    ...subpaths.slice(0, LISTED_MAX).map((subpath) => `  ${pathAt(root, subpath)}`),
-    ...(unlisted > 0 ? [`  and ${unlisted} more`] : []),
+    ...listLines(paths, paths.length),
     "Run the mirror until it has caught up, or set the ACLs with 'ensemble shell setAcl'",
   ];
   return new MirrorError("unfinished", lines.join("\n"));
+}
+
+/** Returns indented lines for the first of `count` items. */
+export function listLines(items: readonly string[], count: number): string[] {
+  const listed = items.slice(0, LISTED_MAX);
+  const rest = count > listed.length ? [`and ${count - listed.length} more`] : [];
+  return [...listed, ...rest].map((line) => `  ${line}`);
 }
 
 /** Ends a run. The next run checks everything again. */

@@ -7,6 +7,7 @@ import { messageOf } from "../../base/index.ts";
 import { hasCode, type ChangeSet, type WatchEventType, type Watcher } from "../../client/index.ts";
 import { withStoredOwner } from "../../client/index.ts";
 import { Lock, orNull, pauseBeforeRetry, unlessAborted, type Hold } from "../../recipes/index.ts";
+import { MARK_PATH } from "../../wire/index.ts";
 import { Target, lastingAcl } from "../rules/index.ts";
 import { subpathIn } from "../subtree-format.ts";
 import { checkRoom } from "./check-room.ts";
@@ -23,7 +24,7 @@ import { QuietCheck } from "./quiet-check.ts";
 import { Replay } from "./replay.ts";
 import { refuseReverseMirror } from "./reverse-mirror.ts";
 import { Scan } from "./scan.ts";
-import type { Origin } from "./state-format.ts";
+import type { Origin, Progress } from "./state-format.ts";
 import type { StoredState } from "./stored-state.ts";
 import { TargetWriter, type Fence } from "./target-writer.ts";
 import type { LockParts } from "./unlocked-copies.ts";
@@ -48,6 +49,8 @@ export class MirrorRun {
   #hasTargetFeed = false;
   /** What the quota check of a new mirror has found, which precedes its state. */
   #room: { readonly lastLeaf: string | null } | undefined;
+  /** What an earlier run has stored, until this one has compared everything. */
+  #formerProgress: Progress | undefined;
   #hold: Hold | undefined;
   /** Set before the first write to a copy. */
   #leave: ((signal: AbortSignal) => Promise<void>) | undefined;
@@ -119,6 +122,7 @@ export class MirrorRun {
     ]);
     await this.#recordSource(state, writer);
     ending.signal.throwIfAborted();
+    this.#formerProgress = progress?.value;
     status.tookOver(progress?.value ?? status.progress());
     const replay = changes === null ? null : new Replay(parts, copier);
     const fail = (error: unknown): void => this.#fail(error);
@@ -132,7 +136,7 @@ export class MirrorRun {
     const { source } = this.#sides;
     const options = this.#options;
     const state = await prepareTarget({ source, target }, origin, async () => {
-      if (origin.isWhole) await refuseReverseMirror(this.#sides);
+      if (origin.isWhole) await refuseReverseMirror(this.#sides, this.#status);
       const reader = new PairReader({ source, target }, null, options, this.#status);
       const parts = { target, reader, options, ending: this.#ending };
       this.#room = { lastLeaf: await checkRoom(source, parts) };
@@ -141,7 +145,7 @@ export class MirrorRun {
     const switchVersion = await this.#checkStopSwitch(state);
     const { path: lockNode } = await this.#takeLock(state);
     // With filters, each direction may have its own part of the subtree.
-    if (origin.isWhole) await refuseReverseMirror(this.#sides);
+    if (origin.isWhole) await refuseReverseMirror(this.#sides, this.#status);
     return { state, lockNode, switchVersion };
   }
 
@@ -152,14 +156,20 @@ export class MirrorRun {
   async #cleanUp(parts: LockParts, state: StoredState | null): Promise<void> {
     const status = this.#status;
     await status.unlocked.lock(parts);
+    const { phase, problemCount } = status.report();
     // Only a full comparison finds what another process has left.
-    const knowsAll = status.report().phase === "following" && !this.#hasProblems;
-    if (!this.#isSwitched || !knowsAll || status.unlocked.subpaths.length > 0) return;
-    await this.#publish(state, parts.writer);
+    const isLocked = phase === "following" && status.unlocked.subpaths.length === 0;
+    // `stopMirror` lists the problems, and takes only a progress without any for a confirmation.
+    if (this.#isSwitched && (isLocked || problemCount > 0))
+      await this.#publish(state, parts.writer);
   }
 
   async #publish(state: StoredState | null, writer: TargetWriter): Promise<void> {
-    if (state !== null) await writer.commit(state.toWrite("progress", this.#status.progress()));
+    if (state === null) return;
+    const own = this.#status.progress();
+    const former = this.#formerProgress;
+    const { problemCount, problems } = former && own.problemCount === 0 ? former : own;
+    await writer.commit(state.toWrite("progress", { ...own, problemCount, problems }));
   }
 
   /** A changed ACL triggers no watch. */
@@ -231,6 +241,7 @@ export class MirrorRun {
     void this.#repeat(PUBLISH_MS, publish);
     await this.#copyAll(parts, copier);
     await catchUp();
+    this.#formerProgress = undefined;
     if (replay !== null) copier.awaitReplay = awaitReplay;
     replay?.beginAfter(client.lastZxidSeen);
     const { isOnce, allowsInconsistent = false } = this.#options;
@@ -337,6 +348,7 @@ export class MirrorRun {
     const origin = await this.#readOrigin();
     this.#landmarks = origin.landmarks.map(({ path }) => path);
     await this.#checkSource(state);
+    if (origin.restoreMark === undefined) this.#status.warn("noRestoreCheck", MARK_PATH);
     await writer.commit(state.toWrite("origin", origin));
   }
 

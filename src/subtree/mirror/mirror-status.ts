@@ -31,10 +31,13 @@ export interface Summary extends Readonly<Counts> {
   readonly problemCount: number;
 }
 
+/** The last two name a znode at the source that a safety check may not read. */
+type Warning = "protected" | "exposed" | "noRestoreCheck" | "noReverseCheck";
+
 export type MirrorEvent =
   | { readonly event: "phase"; readonly phase: Phase; readonly reason: string | undefined }
   | ({ readonly event: "problem" } & Problem)
-  | { readonly event: "solved" | "protected" | "exposed"; readonly path: string }
+  | { readonly event: "solved" | Warning; readonly path: string }
   | { readonly event: "overwritten"; readonly path: string; readonly reason: string }
   | ({ readonly event: "progress" | "end" } & Summary)
   | { readonly event: "listening"; readonly port: number };
@@ -120,8 +123,8 @@ export class MirrorStatus {
     if (conflict !== undefined) this.#onEvent({ event: "overwritten", path, reason: conflict });
   }
 
-  /** Reports only the first copy of each kind, because usually all copies are affected. */
-  warn(event: "protected" | "exposed", path: string): void {
+  /** Reports only the first path of each kind, because usually all copies are affected. */
+  warn(event: Warning, path: string): void {
     if (!this.#warned.has(event)) this.#onEvent({ event, path });
     this.#warned.add(event);
   }

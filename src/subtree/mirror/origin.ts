@@ -1,10 +1,11 @@
 /**
  * Identifies a source. Addresses change and clients cannot query an ensemble's identity, so this
  * uses the root's czxid and ctime. "/" is the same everywhere, so its oldest children are used.
+ * A restore keeps them all, and shows only in the mark that it leaves.
  */
 import { hasCode, type EnsembleClient } from "../../client/index.ts";
 import { orNull } from "../../recipes/index.ts";
-import type { Stat } from "../../wire/index.ts";
+import { MARK_PATH, type Stat } from "../../wire/index.ts";
 import { MirrorError } from "./mirror-error.ts";
 import type { Side } from "./mirror-options.ts";
 import { isReserved, type Origin } from "./state-format.ts";
@@ -31,18 +32,35 @@ export async function readOrigin({ client, root }: Side): Promise<Origin> {
     .slice(0, LANDMARKS_MAX)
     .map(({ path, stat }) => ({ path, birth: creationIdOf(stat) }));
   if (landmarks.length === 0) throw refusal(root, "it has no readable persistent znode");
-  return { root, landmarks };
+  const restoreMark = await readRestoreMark(client);
+  return { root, landmarks, ...(restoreMark !== undefined && { restoreMark }) };
 }
 
-/** @throws MirrorError `source` unless the source still has one of the known landmarks. */
+/** @throws MirrorError `source` if the source has none of the known landmarks, or was restored. */
 export async function checkOrigin({ client, root }: Side, known: Origin): Promise<void> {
-  if ((await hasLandmark(client, known)) && root === known.root) return;
+  if ((await hasLandmark(client, known)) && root === known.root) {
+    await refuseRestored({ client, root }, known);
+    return;
+  }
   const reason =
     root === known.root
       ? "it was recreated, or this is a different ensemble"
       : `the target is a copy of '${known.root}'`;
   const advice = "If intended, add --accept-source, which deletes copies missing from this source";
   throw refusal(root, `${reason}.\n${advice}`);
+}
+
+async function refuseRestored({ client, root }: Side, known: Origin): Promise<void> {
+  if (known.restoreMark === undefined) return;
+  const mark = await readRestoreMark(client);
+  if (mark === undefined || mark === known.restoreMark) return;
+  const reason = "it was restored from a backup, so the target may have the only newer data";
+  const advice = "Export what you need. Then add --accept-source, which rolls the target back too";
+  throw refusal(root, `${reason}.\n${advice}`);
+}
+
+async function readRestoreMark(client: EnsembleClient): Promise<string | undefined> {
+  return (await statOf(client, MARK_PATH))?.mzxid.toString();
 }
 
 export async function hasLandmark(client: EnsembleClient, { landmarks }: Origin): Promise<boolean> {

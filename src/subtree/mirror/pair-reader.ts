@@ -16,6 +16,7 @@ import type { StoredState } from "./stored-state.ts";
 const LARGE_VISITS_MAX = 16;
 const SMALL_BYTES = 64 * 1024;
 const TOO_LARGE = "its value is too large";
+const STILL_READABLE = "The copy is still readable: it keeps its former data and ACL";
 
 /** Why a node cannot be read. Such a node never counts as missing. */
 type ReadFailure = string;
@@ -89,7 +90,10 @@ export class PairReader {
       if (this.#largeVisits.push(done) > LARGE_VISITS_MAX) await this.#largeVisits.shift();
       [node, found] = await readBoth(Infinity);
     }
-    if (typeof node === "string") return `at the source, ${node}`;
+    if (typeof node === "string") {
+      const hasCopy = typeof found !== "string" && found.copy !== null;
+      return `at the source, ${node}${hasCopy ? `. ${STILL_READABLE}` : ""}`;
+    }
     if (typeof found === "string") return `at the target, ${found}`;
     if (node?.stat.ephemeralOwner !== 0n) return { original: null, ...found };
     const path = pathAt(this.#sides.target.root, subpath);

@@ -40,6 +40,8 @@ const SCHEMAS = {
   origin: v.object({
     root: v.string(),
     landmarks: v.array(LANDMARK),
+    /** The `mzxid` of `MARK_PATH`. Absent if that is unreadable, or if 0.6.0 wrote this. */
+    restoreMark: v.optional(v.string()),
     /** Present if the mirror has no filters. */
     isWhole: v.optional(v.literal(true)),
   }),
@@ -68,6 +70,10 @@ export type Origin = Stored["origin"];
 export type Progress = Stored["progress"];
 export type Problem = Progress["problems"][number];
 export type Receipt = Stored["receipt"];
+
+export function describeProblem({ kind, path, reason }: Problem): string {
+  return `${kind} '${path}': ${reason}`;
+}
 
 export function encodeStored(value: Stored[keyof Stored]): string {
   return JSON.stringify({ format: FORMAT, ...value });

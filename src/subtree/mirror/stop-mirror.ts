@@ -3,9 +3,9 @@ import { walkAll } from "../../client/walk-subtree.ts";
 import { childrenOf, orNull, pauseBeforeRetry } from "../../recipes/index.ts";
 import { isInterim } from "../rules/index.ts";
 import { pathAt } from "../subtree-format.ts";
-import { MirrorError, interimAclsError } from "./mirror-error.ts";
+import { MirrorError, interimAclsError, listLines } from "./mirror-error.ts";
 import type { Side } from "./mirror-options.ts";
-import { isReserved } from "./state-format.ts";
+import { describeProblem, isReserved, type Progress } from "./state-format.ts";
 import type { StoredState } from "./stored-state.ts";
 
 /** Longer than a graceful stop, and than the default session of a process that was killed. */
@@ -13,10 +13,10 @@ const WAIT_SECONDS = 30;
 const POLL_MS = 100;
 
 /**
- * Resolves when no process writes any more, and no copy has an interim ACL.
+ * Resolves when no process writes any more, no copy has an interim ACL, and none is missing.
  *
  * @param onSearch is called if that takes a search of the target.
- * @throws MirrorError `unfinished`. The mirror is stopped even then.
+ * @throws MirrorError `unfinished` or `conflict`. The mirror is stopped even then.
  */
 export async function stopMirror(
   target: Side,
@@ -34,11 +34,29 @@ export async function stopMirror(
     await pauseBeforeRetry(limit, POLL_MS);
   }
   const [stop, progress] = await Promise.all([state.read("switch"), state.read("progress")]);
-  // The switch fences all other writes of the progress, so this one confirms a clean stop.
-  if (progress.stat.mzxid > stop.stat.mzxid) return;
-  onSearch();
-  const subpaths = await findInterimAcls(target);
-  if (subpaths.length > 0) throw interimAclsError(target.root, subpaths);
+  const { caughtUpMs, problemCount } = progress.value;
+  // The switch fences all other writes of the progress, so this one comes from the clean-up. A
+  // znode with a problem may still have the interim ACL of another process.
+  const isConfirmed = progress.stat.mzxid > stop.stat.mzxid && problemCount === 0;
+  if (!isConfirmed) {
+    onSearch();
+    const subpaths = await findInterimAcls(target);
+    if (subpaths.length > 0) throw interimAclsError(target.root, subpaths);
+  }
+  if (caughtUpMs === null || problemCount > 0) {
+    throw incompleteCopyError(target.root, progress.value);
+  }
+}
+
+function incompleteCopyError(root: string, progress: Progress): MirrorError {
+  const { caughtUpMs, problemCount, problems } = progress;
+  const reason = caughtUpMs === null ? "it has never caught up" : "some znodes are not copied";
+  const lines = [
+    `The mirror into '${root}' is stopped, but the copy is incomplete: ${reason}`,
+    ...listLines(problems.map(describeProblem), problemCount),
+    "Fail over only if you accept that. To complete the copy, run 'ensemble mirror resume'",
+  ];
+  return new MirrorError("conflict", lines.join("\n"));
 }
 
 async function findInterimAcls({ client, root }: Side): Promise<string[]> {
