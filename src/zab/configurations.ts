@@ -178,6 +178,14 @@ export class Configurations {
     return quorumAddresses(told, sender) !== quorumAddresses(active, sender);
   }
 
+  /** Whether a vote's configuration has the voters of the one in force, also if that is fixed. */
+  hasSameVoters(text: string | null): boolean {
+    const { voters, text: own } = this.#active;
+    if (text === null || text === own) return text === own;
+    const told = this.#parseVote(text)?.voters;
+    return told?.length === voters.length && told.every((sid) => voters.includes(sid));
+  }
+
   /** Returns the version of a vote's configuration, or else of the one in force. */
   versionIn(text: string | null): bigint {
     return (this.#readVote(text, this.#active) ?? this.#active).version;
@@ -201,6 +209,10 @@ export class Configurations {
   /** Returns the configuration in a vote, unless it is the `known` one or of no use. */
   #readVote(text: string | null, known: Membership): Membership | undefined {
     if (!this.isChangeable || text === null || text === known.text) return undefined;
+    return this.#parseVote(text);
+  }
+
+  #parseVote(text: string): Membership | undefined {
     try {
       return parseMembership(text);
     } catch (error) {

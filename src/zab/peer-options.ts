@@ -138,7 +138,7 @@ export interface PeerOptions {
    */
   readonly epochFloor?: (() => number) | undefined;
   /**
-   * Whether an empty disk votes once all voters are present, and none has served in a quorum.
+   * Whether an empty disk votes once all voters are present, and no commit can be missing.
    * @default false
    */
   readonly beginsByItself?: boolean | undefined;

@@ -155,8 +155,8 @@ export class Volume {
   }
 
   /**
-   * Lets an empty disk vote in a new ensemble. If that grows from another server's data, it votes
-   * only for a server that has `heldZxid`, also after a restart.
+   * Lets an empty disk vote in a new ensemble, or beside a server that has all commits. It then
+   * votes only for a server that has `heldZxid`, also after a restart.
    */
   beginEnsemble(heldZxid: bigint | undefined): void {
     assert(this.state === "empty", "only an empty disk begins an ensemble");

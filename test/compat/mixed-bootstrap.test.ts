@@ -30,7 +30,7 @@ await describeWithPeers("Beside ZooKeeper", [() => installApacheZooKeeper("3.9")
     // ZooKeeper keeps running, so it still has its votes from the first election.
     await group.kill([2, 3]);
     await group.wipe([2, 3]);
-    const begunCount = (id: number) => group.logText(id).split("beginning an ensemble").length;
+    const begunCount = (id: number) => group.logText(id).split("voting with an empty disk").length;
     const before = [2, 3].map(begunCount);
     for (const id of [2, 3]) await group.startServer(id);
     await whenReported(group, 2, "tooFewWholeDisks");

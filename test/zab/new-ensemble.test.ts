@@ -1,7 +1,7 @@
 /** When an empty disk may vote without a leader's data: only with all voters, in a new ensemble. */
 import { expect, test } from "vitest";
 import { PeerState, type Standing } from "../../src/wire/index.ts";
-import { ScriptedPeer, z, type ScriptedOptions } from "./scripted-peer.ts";
+import { ScriptedPeer, configText, z, type ScriptedOptions } from "./scripted-peer.ts";
 
 const BLANK: Standing = { lastZxid: 0n, currentEpoch: 0 };
 const SERVED: Standing = {
@@ -125,4 +125,30 @@ test("in a growth, empty disks elect none of them if the server with the data fa
   expect(stateOf(peer)).toBe("complete");
   peer.vote(2, { ...whole(2, BLANK), round: 9 }).wait(1000);
   expect([peer.peer.role, peer.peer.restraint?.rule]).toEqual(["looking", "lacks-data"]);
+});
+
+const PAIR = { voters: [1, 2] };
+const OF_PAIR = { config: configText(0n, [1, 2]) };
+const PARTNER = { ...whole(2, SERVED), ...OF_PAIR };
+
+test.for([
+  ["has served with it", PARTNER],
+  ["is a ZooKeeper server with data", { leader: 2, zxid: z(1, 5), epoch: 1, ...OF_PAIR }],
+] as const)("of two voters, it votes if the other %s", ([, vote]) => {
+  expect(stateOf(emptyPeer(PAIR).vote(2, vote))).toBe("complete");
+});
+
+test.for([
+  ["has lost a part of its data", { ...PARTNER, zxid: -1n }],
+  ["knows a third voter", { ...PARTNER, config: configText(0n, [1, 2, 3]) }],
+  ["has logged a third voter", { ...PARTNER, proposedConfig: configText(z(1, 5), [1, 2, 3]) }],
+  ["states no voters", whole(2, SERVED)],
+] as const)("of two voters, it does not vote if the other %s", ([, vote]) => {
+  expect(stateOf(emptyPeer(PAIR).vote(2, vote))).toBe("empty");
+});
+
+test("of two voters, it does not vote if an observer has more than the other", () => {
+  const ahead = whole(3, { ...SERVED, lastZxid: z(1, 6) });
+  const peer = emptyPeer({ ...PAIR, observers: [3] }).vote(3, ahead);
+  expect(stateOf(peer.vote(2, PARTNER))).toBe("empty");
 });

@@ -37,6 +37,8 @@ interface Heard {
   /** The server that it votes for, or follows. */
   readonly leader: bigint;
   readonly isIncomplete: boolean;
+  /** The texts of its configuration in force, and of a proposed one. */
+  readonly configTexts: readonly (string | null)[];
   /** A retired machine may have sent it. The entry can still veto, but not support. */
   readonly isDoubtful?: true;
 }
@@ -74,7 +76,8 @@ export class OtherVoters {
     const isVoting = state === PeerState.looking || leader === sid;
     if (unprovenText !== undefined && mayBeRetired && isVoting) return false;
     const standing = standingIn(vote);
-    const heard = { standing, state, leader, isIncomplete: zxid === -1n, atMs: nowMs };
+    const configTexts = [vote.config, vote.proposedConfig ?? vote.config];
+    const heard = { standing, state, leader, isIncomplete: zxid === -1n, configTexts, atMs: nowMs };
     if (configs.isMember(from)) this.#heard.set(from, heard);
     if (state === PeerState.leading && vote.isJoining === true && configs.isMember(from))
       this.failedWinners.noteWin(from, vote.electionEpoch);
@@ -131,17 +134,17 @@ export class OtherVoters {
   }
 
   /**
-   * Whether this server's disk is empty, and all that it has heard fits a new ensemble. That may
-   * grow from the data of a server that needs no quorum to vouch for it.
+   * Whether this server's disk is empty, and nothing that it has heard suggests a lost commit: the
+   * others have no data, or need no quorum to vouch for theirs.
    */
-  get mayBeNew(): boolean {
+  get seesNoLoss(): boolean {
     const { beginsByItself, volume, history, voters, sid } = this.#context;
     if (!beginsByItself || volume.state !== "empty" || history.last !== 0n) return false;
     const holders = this.#holders();
-    const isSeed = ({ standing, isIncomplete }: Heard): boolean =>
-      !isIncomplete &&
-      isSelfContained(standing) &&
-      holders.every((other) => mayVoteTogether(standing, other.standing));
+    const isSeed = (heard: Heard): boolean =>
+      !heard.isIncomplete &&
+      (isSelfContained(heard.standing) || this.#isInEveryQuorum(heard)) &&
+      holders.every((other) => mayVoteTogether(heard.standing, other.standing));
     const areLooking = [...this.#heard.values()].every(({ state }) => state === PeerState.looking);
     return voters.has(sid) && areLooking && holders.every(isSeed);
   }
@@ -271,14 +274,14 @@ export class OtherVoters {
   }
 
   #mayVoteEmpty(): boolean {
-    return this.mayBeNew && this.absent.length === 0 && !this.#areOthersWhole();
+    return this.seesNoLoss && this.absent.length === 0 && !this.#areOthersWhole();
   }
 
   #voteEmpty(): void {
     const { volume, logger } = this.#context;
     const heldZxid = longestEnd(this.#holders());
     volume.beginEnsemble(heldZxid > 0n ? heldZxid : undefined);
-    logger.info("All voters are present, and none has served in a quorum: beginning an ensemble", {
+    logger.info("All voters are present, and no commit is missing: voting with an empty disk", {
       zxid: formatHex(heldZxid),
     });
   }
@@ -318,6 +321,13 @@ export class OtherVoters {
   /** Whether the complete disks of the others are a quorum. */
   #areOthersWhole(): boolean {
     return this.#isQuorum((heard) => !heard.isIncomplete, false);
+  }
+
+  /** Whether nothing can be committed without a server, as without either of two voters. */
+  #isInEveryQuorum(heard: Heard): boolean {
+    if (this.absent.length > 0 || this.#isQuorum((other) => other !== heard, true)) return false;
+    // An empty disk knows the voters only from its file, which may omit the one that has more.
+    return heard.configTexts.every((text) => this.#context.configs.hasSameVoters(text));
   }
 
   /** The voters that have or once had a history, and the observers that are ahead of them all. */

@@ -67,9 +67,9 @@ export class RoleSearch {
   get restraint(): Restraint | undefined {
     const rule = findOwnRule(this.#context) ?? this.#findElectionRule();
     if (rule !== "empty-disk" || !this.#isElecting) return restraintOf(rule);
-    const { absent, mayBeNew } = this.#others;
+    const { absent, seesNoLoss } = this.#others;
     const hasHeardAny = absent.length < this.#context.voters.sids.length - 1;
-    return restraintOfEmptyDisk(absent, mayBeNew && hasHeardAny);
+    return restraintOfEmptyDisk(absent, seesNoLoss && hasHeardAny);
   }
 
   /** Returns the rule that holds this voter back in the present election. */
@@ -83,7 +83,7 @@ export class RoleSearch {
 
   /** See `Peer.votersMissed`. */
   get votersMissed(): readonly bigint[] {
-    return this.#isElecting && !this.#others.mayBeNew ? this.#election.votersMissed : [];
+    return this.#isElecting && !this.#others.seesNoLoss ? this.#election.votersMissed : [];
   }
 
   get failedJoins(): FailedJoins | undefined {

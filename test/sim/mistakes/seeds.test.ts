@@ -26,6 +26,17 @@ test(`seeds 1 to ${size} keep all promises, and one repeats`, async () => {
   expect(counts["write unknowable"] ?? 0).toBeLessThan((counts["write served"] ?? 0) / 8);
 });
 
+test("of two voters, one gets its replaced disk back from the other", async () => {
+  const results = await runMistakes({
+    seeds: seedsFrom(1, IS_FULL_SCALE ? 20 : 1),
+    override: {
+      ...{ voters: 2, bootstrap: "automatic", mistakes: ["wipe"], rounds: 2, inRowMax: 1 },
+      ...{ absenceChance: 0, calmChance: 0, retires: false, replaces: false },
+    },
+  });
+  expect(results.flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
+});
+
 test("each planted defect can be applied to the current source", () => {
   for (const { name, edits } of defects) {
     for (const { file } of edits) expect(() => edited(file, edits), name).not.toThrow();
