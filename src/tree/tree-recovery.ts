@@ -33,6 +33,8 @@ export class TreeRecovery {
   replayedBytes = 0;
   /** The last client write among them. */
   writeZxid: bigint | undefined;
+  /** The low bytes of the ids of the servers that have opened the sessions among them. */
+  readonly sessionServers = new Set<bigint>();
   /**
    * Before this transaction the tree's digest is not right, because the snapshot has parts of the
    * transactions up to it.
@@ -122,6 +124,8 @@ export class TreeRecovery {
     this.tree.applyView(txn);
     this.replayedCount += 1;
     if (isClientWrite(txn.type)) this.writeZxid = txn.zxid;
+    if (txn.type === OpCode.createSession)
+      this.sessionServers.add(BigInt.asUintN(8, txn.clientId >> 56n));
     this.replayedBytes += end - start;
     const verdict = this.#check.accepts(txn);
     const isRight = verdict !== false || this.isSettling;

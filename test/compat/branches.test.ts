@@ -1,10 +1,12 @@
 /** An Ensemble server beside two ZooKeeper servers neither overrules them, nor loses what it knows. */
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { THIRD } from "../promises/support/recordings.ts";
 import { unpack } from "../promises/support/unpack.ts";
 import { command, homeOf, nodesOn, replaceFolder } from "../support/ensemble/mistakes.ts";
 import { restartLeader, runAlone, whenReported, write } from "../support/ensemble/mistakes.ts";
+import { withoutServers } from "../support/ensemble/mistakes.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";
 import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
@@ -80,6 +82,30 @@ await describeWithPeers("Branches beside ZooKeeper", [installApacheZooKeeper], (
     await write(group, [2], "/after");
     await group.start("ensemble", OURS);
     expect(await nodesOn(group, OURS)).toEqual(["after", "before"]);
+  });
+
+  test("a ZooKeeper member's disk starts alone only if ZooKeeper has run it so", async () => {
+    const group = await layOutSteady(3);
+    onTestFinished(() => group.dispose());
+    await group.start("apache");
+    for (const id of [2, 3]) await write(group, [id], `/on-${id}`);
+    await group.stop(OURS);
+    const { zooCfgPath } = group.member(OURS);
+    const text = readFileSync(zooCfgPath, "utf8");
+    writeFileSync(zooCfgPath, withoutServers(text));
+    for (let start = 0; start < 2; start++)
+      expect((await command("server", zooCfgPath)).exitCode).toBe(1);
+    writeFileSync(zooCfgPath, text);
+    await group.start("ensemble", OURS);
+    await write(group, [OURS], "/rejoined");
+    expect(await nodesOn(group, 2)).toEqual(["on-2", "on-3", "rejoined"]);
+
+    await group.stop();
+    await runAlone(group, 2, () => write(group, [2], "/alone"), { program: "apache" });
+    const converted = group.member(2).zooCfgPath;
+    writeFileSync(converted, withoutServers(readFileSync(converted, "utf8")));
+    await group.start("ensemble", 2);
+    expect(await nodesOn(group, 2)).toContain("alone");
   });
 
   test("ours refuses a ZooKeeper leader that has lost committed writes", async () => {

@@ -48,6 +48,8 @@ export interface LoadedState {
   readonly replayedBytes: number;
   /** The last client write among them. */
   readonly writeZxid: bigint | undefined;
+  /** See `TreeRecovery.sessionServers`. */
+  readonly sessionServers: ReadonlySet<bigint>;
   /** See `TreeRecovery.gapBeforeZxid`. */
   readonly gapBeforeZxid: bigint | undefined;
   /**
@@ -135,7 +137,7 @@ export async function loadState(storage: Storage, options: LoadOptions): Promise
   setLongCrc32(crc32);
   const target = new TreeRecovery(options.reads353);
   const recovered = await storage.recover(target, options.recentCount, options.recentBytes);
-  const { tree, mismatchCount, replayedCount, replayedBytes } = target;
+  const { tree, mismatchCount, replayedCount, replayedBytes, sessionServers } = target;
   const isFuzzy =
     options.activeConfig() !== null &&
     target.mayBeFuzzy((await storage.readVolume())?.committedZxid);
@@ -151,7 +153,7 @@ export async function loadState(storage: Storage, options: LoadOptions): Promise
   const configText = writeConfigNode(tree, options.activeConfig());
   const isEmpty = recovered.snapshotZxid < 0n && recovered.lastZxid === 0n;
   const replayed = { replayedCount, replayedBytes, gapBeforeZxid, writeZxid: target.writeZxid };
-  const state = { tree, ...replayed, isSettling, isEmpty, configText };
+  const state = { tree, ...replayed, sessionServers, isSettling, isEmpty, configText };
   if (isEmpty && (!options.mayBeginEmpty || storage.isQuarantined)) {
     const uninitialised = { ...recovered, lastZxid: UNINITIALISED_ZXID };
     return { ...state, recovered: uninitialised };

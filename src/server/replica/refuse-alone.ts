@@ -1,7 +1,7 @@
 /**
  * Keeps a member that has lost its `server.N` lines from serving beside its quorum (decision 0032).
- * Only Ensemble's own record counts: a ZooKeeper member's disk looks like that of a server which
- * was made standalone long ago, epoch files included.
+ * A ZooKeeper member's disk looks like that of a server which was made standalone long ago, epoch
+ * files included. Only the sessions in its newest transactions can tell them apart.
  */
 import { EnsembleError } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
@@ -10,10 +10,15 @@ import { hasVoterBesides, newOrigin, type VolumeRecord } from "../../wire/index.
 import { readState } from "../reconfig/index.ts";
 import { hasOtherVoters } from "./create-peer.ts";
 
+/** A standalone ZooKeeper reports the id 0, and opens sessions as server 1. Neither is foreign. */
+const STANDALONE_SIDS = [0n, 1n];
+
 export interface DiskRecords {
   readonly volume: VolumeRecord;
   readonly activeConfig: string | null;
   readonly currentEpoch: number;
+  /** See `LoadedState.sessionServers`. Absent until the log is read. */
+  readonly sessionServers?: ReadonlySet<bigint>;
 }
 
 /** @throws EnsembleError `refused` if the only voter has a member's disk, and no consent. */
@@ -63,5 +68,15 @@ export function hasLeftQuorum(config: ServerConfig, disk: DiskRecords): boolean 
   if (volume.branch !== undefined) return true;
   // A ZooKeeper leader names no branch.
   const last = readState(volume.memberLines ?? "");
-  return last !== undefined && hasVoterBesides(last, config.myId);
+  return last === undefined ? hasForeignSession(config, disk) : hasVoterBesides(last, config.myId);
+}
+
+/**
+ * Whether a server that the configuration lacks has opened a session since the newest snapshot.
+ * ZooKeeper writes one at each standalone start, so that session is not from before a conversion.
+ */
+function hasForeignSession({ myId, servers }: ServerConfig, disk: DiskRecords): boolean {
+  const sids = [...STANDALONE_SIDS, myId ?? 0n, ...servers.keys()];
+  const known = new Set(sids.map((sid) => BigInt.asUintN(8, sid)));
+  return disk.sessionServers?.values().some((sid) => !known.has(sid)) === true;
 }

@@ -70,7 +70,8 @@ export async function beginAlone(volume: VolumeRecord, start: Start): Promise<Vo
   if (start.loaded.isEmpty || newOrigin(volume) !== undefined) {
     return { ...volume, branch: { ...alone, before } };
   }
-  const disk = { volume, activeConfig: await start.storage.readActiveConfig(), currentEpoch };
+  const activeConfig = await start.storage.readActiveConfig();
+  const disk = { volume, activeConfig, currentEpoch, sessionServers: start.loaded.sessionServers };
   refuseMemberAlone(start.config, disk);
   if (!hadOtherVoters(disk, start)) return { ...volume, branch: alone };
   start.logger.warn(

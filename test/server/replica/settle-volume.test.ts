@@ -261,6 +261,36 @@ test.each<[string, Partial<VolumeRecord> | null, string]>([
   expect((await restartWith(record, {}, "", base)).volume.branch?.isAlone).toBe(true);
 });
 
+/** Returns a disk of ZooKeeper on which these servers have opened sessions since its snapshot. */
+async function diskWithSessionsOf(...sids: bigint[]) {
+  const disk = await diskInEpoch2();
+  for (const sid of sids) {
+    const txn = { type: OpCode.createSession, timeoutMs: 1000 };
+    disk.storage.append(runOf(disk.history.commit(txn, BigInt.asIntN(64, (sid << 56n) + 7n))));
+  }
+  return disk;
+}
+
+test.for([2n, 200n])(
+  "a ZooKeeper disk with a new session of server %s needs consent",
+  async (sid) => {
+    const { restartWith } = await diskWithSessionsOf(sid, 1n);
+    for (const base of [ALONE, SOLE_VOTER + OWN_LINE])
+      await expect(restartWith(null, {}, "", base)).rejects.toThrow(REFUSAL);
+    const { volume } = await restartWith(null, {}, CONSENT, ALONE);
+    expect(volume.branch).toMatchObject({ isAlone: true, origin: { cause: "alone" } });
+    expect((await restartWith(null, {}, "", ALONE)).volume.historyId).toBe(volume.historyId);
+  },
+);
+
+test.for([
+  ["a standalone server", [0n, 1n], ALONE],
+  ["its observer", [2n], `${SOLE_VOTER}${OWN_LINE}server.2=127.0.0.2:2888:3888:observer\n`],
+] as const)("a ZooKeeper disk with new sessions of %s needs no consent", async ([, sids, base]) => {
+  const { restartWith } = await diskWithSessionsOf(...sids);
+  expect((await restartWith(null, {}, "", base)).volume.branch?.isAlone).toBe(true);
+});
+
 test("a disk that has stored its reconfiguration to one voter needs no consent", async () => {
   const { storage, restartWith } = await diskInEpoch2();
   await storage.saveActiveConfig(`${OWN_LINE}version=100000001`);
