@@ -1,10 +1,11 @@
 /** Stating a member's id is not enough, and real members are admitted wherever they connect from. */
 import { once } from "node:events";
-import { readFile, writeFile } from "node:fs/promises";
+import { readFile, rm, writeFile } from "node:fs/promises";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { getsAnswer, greetingOf, introductionOf } from "../support/ensemble/claim-id.ts";
+import { homeOf, whenReported } from "../support/ensemble/mistakes.ts";
 import { layOutReconfigurable, reconfigure } from "../support/ensemble/reconfiguration.ts";
 import { startListing } from "../support/ensemble/reconfiguration.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -134,6 +135,27 @@ test.for(["moved", "new"])("a member that was down forms a quorum with a %s one"
   await (await group.client(other)).create("/written");
   await group.kill(kind === "moved" ? 2 : [2, 3]);
   await group.start("ensemble", 1);
+  expect(await (await group.client(1)).exists("/written")).not.toBeNull();
+});
+
+test("without a session key, as after an upgrade, it needs the current lines", async () => {
+  const group = disposed(await layOutReconfigurable(4));
+  for (const id of [1, 2, 3]) await startListing(group, id, [1, 2, 3]);
+  await group.whenServing([1, 2, 3]);
+  await group.kill(1);
+  await rm(join(homeOf(group, 1), "sessionKey.json"), { force: true });
+  await startListing(group, 4, group.ids);
+  await reconfigure(group, [2], { add: [group.serverLine(4)], remove: [3] });
+  for (const id of [2, 4]) await expect.poll(() => group.mode(id)).toBeTypeOf("string");
+  await (await group.client(4)).create("/written");
+  await group.kill([2, 3]);
+  await group.startServer(1);
+  const { next } = await whenReported(group, 1, "missedReconfig");
+  expect(next.join("\n")).toContain("operate/members#edge-cases");
+  await group.stop(1);
+  await rm(join(homeOf(group, 1), "activeConfig"), { force: true });
+  await startListing(group, 1, [1, 2, 4]);
+  await group.whenServing([1, 4]);
   expect(await (await group.client(1)).exists("/written")).not.toBeNull();
 });
 
