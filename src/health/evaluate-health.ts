@@ -157,8 +157,8 @@ function listTenants(
   describe: (share: string) => string,
 ): string | false {
   const { worst = [], count = 0 } = above ?? {};
-  const found = worst.map(({ name, share }) => {
-    const who = nameOf(`/${name}`) === `/${name}` ? `tenant ${name}` : "a tenant";
+  const found = worst.map(({ name, path, share }) => {
+    const who = nameOf(path) === path ? `tenant ${name}` : "a tenant";
     return `${who} ${describe(percent(share))}`;
   });
   if (count > worst.length) found.push(`and so on for ${formatCount(count - worst.length)} more`);

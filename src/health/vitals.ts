@@ -87,9 +87,8 @@ interface PathShare {
   readonly share: number;
 }
 
-export interface TenantShare {
+export interface TenantShare extends PathShare {
   readonly name: string;
-  readonly share: number;
 }
 
 /** The tenants above a threshold. */

@@ -23,7 +23,7 @@ import { chooseNextStep } from "../../src/operator/inspect/next-step.ts";
 import { running } from "../diagnose/doctor/healthy-facts.ts";
 import { DAY_MS, HOUR_MS, counted, healthy } from "./healthy-vitals.ts";
 
-const SHOP = { worst: [{ name: "shop", share: 0.95 }], count: 1 };
+const SHOP = { worst: [{ name: "shop", path: "/shop", share: 0.95 }], count: 1 };
 const config = parseMembership([1, 2, 3].map((id) => `server.${id}=zk${id}:1:2`).join("\n"));
 const memberOf = (id: number) => ({ name: `zk${id}`, id, address: { host: `zk${id}`, port: 1 } });
 

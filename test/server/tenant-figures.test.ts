@@ -117,8 +117,9 @@ test("traffic tells a tenant neither a neighbour's clients nor a hidden name", a
   );
 });
 
-test("an alert names tenants only to those who can list the root, and counts the rest", () => {
-  const now = { atMs: 0, fullTenants: { worst: [{ name: "shop", share: 1 }], count: 12 } };
+test("an alert names tenants only to those who see their paths, and counts the rest", () => {
+  const worst = [{ name: "shop", path: "/shop", share: 1 }];
+  const now = { atMs: 0, fullTenants: { worst, count: 12 } };
   expect(evaluateHealth(now, undefined, () => "a znode").map(({ message }) => message)).toEqual([
     "a tenant uses 100 % of its quota, and so on for 11 more",
   ]);

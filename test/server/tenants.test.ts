@@ -439,6 +439,28 @@ metricsProvider.httpHost=127.0.0.1\nmetricsProvider.httpPort=${metricsPort}`,
     expect(await read(name, { authorization: `digest ${SUPER}` })).toMatch(/shop.*bank/su);
 });
 
+test("a tenant below a closed znode has a number in metrics, alerts and revocations", async () => {
+  const [metricsPort = 0] = await findFreePorts(1);
+  const tenants = `${SHOP}shop.znodes=1\n${BANK}bank.znodes=1`;
+  const { whenStates, edit, port, root } = await start(
+    tenants,
+    `metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
+metricsProvider.httpHost=127.0.0.1\nmetricsProvider.httpPort=${metricsPort}`,
+  );
+  await whenStates("Ready", "Ready");
+  await edit(tenants.replace("two", "other"));
+  const scrape = async () => String((await askAdmin(metricsPort, "/metrics")).body);
+  const ask = () => askFourLetterWord("127.0.0.1", port, "srvr more tenants");
+  await expect.poll(ask, { timeout: DEADLINE_MS }).toContain("tenant bank uses");
+  expect(await ask()).toContain("a password of tenant bank");
+  expect(await scrape()).toContain('ensemble_tenant_busy_seconds_total{tenant="bank"}');
+  await root.setAcl("/teams", own);
+  for (const text of [await scrape(), await ask()]) expect(text).not.toContain("bank");
+  expect(await ask()).toContain("tenant shop uses");
+  for (const name of ["shop", "#2"])
+    expect(await scrape()).toContain(`ensemble_tenant_busy_seconds_total{tenant="${name}"}`);
+});
+
 test("a managed member tells the operator its tenants' names and revisions", async () => {
   const { report, root } = await start(
     `${SHOP}shop.revision=7`,
@@ -459,7 +481,7 @@ test("status does not advise to adopt a hidden path", async () => {
   const probe = { member: target, report: await askMember(target, {}), monitor: null };
   expect(adviseOnTenants(describeTenancy(probe, [probe]))).toEqual([
     expect.stringContaining("shop another path, or let it adopt /shop:"),
-    expect.stringContaining("bank another path, or let it adopt its present one:"),
+    expect.stringContaining("#2 another path, or let it adopt its present one:"),
   ]);
 });
 

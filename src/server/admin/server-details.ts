@@ -119,9 +119,12 @@ export function* formatTenants(facts: ServerFacts, rights: CallerRights): Stream
     tenancy: { digest, root },
     tenantsFile: facts.clients.tenants.fileState,
   });
-  // As in the list of tenants, a name is for those who can list the root.
-  const showsNames = rights.may(Perms.read, "/");
-  for (const [at, one] of facts.settings.revocations.entries()) {
+  // As in the list of tenants, a name is for those who see the path. A revocation does not have it.
+  const { revocations: revoked } = facts.settings;
+  const subtrees = revoked.length === 0 ? [] : [...tenancy.tenants, ...tenancy.formerPaths];
+  const isAnyHidden = subtrees.some(({ path }) => rights.showPath(path) !== path);
+  const showsNames = rights.may(Perms.read, "/") && !isAnyHidden;
+  for (const [at, one] of revoked.entries()) {
     const revocations = [describeRevocation(showsNames ? one : { ...one, name: `#${at + 1}` })];
     yield formatLines(TENANT_LINES, { ...NO_TENANT_LINES, revocations });
   }

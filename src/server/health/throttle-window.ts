@@ -27,14 +27,15 @@ export class ThrottleWindow {
       this.#newerAtMs = nowMs;
     }
     const shares: TenantShare[] = [];
-    yield* forEachInSteps(tenants, ({ name, usage }) => {
+    yield* forEachInSteps(tenants, ({ name, path, usage }) => {
       const now = { requests: usage.requests, delayed: usage.delayed_requests };
       if (isDue && now.requests > 0) this.#newer.set(name, now);
       const then = this.#older.get(name) ?? { requests: 0, delayed: 0 };
       const delayed = now.delayed - then.delayed;
       if (delayed < LIMITS.throttled.count) return;
       // A request is counted only when its delay ends.
-      shares.push({ name, share: delayed / Math.max(delayed, now.requests - then.requests) });
+      const share = delayed / Math.max(delayed, now.requests - then.requests);
+      shares.push({ name, path, share });
     });
     return shares;
   }

@@ -88,8 +88,8 @@ export class VitalsReader implements VitalsSource {
       if (!one.isTenants && stored.length < PATHS_MAX) stored.push(one);
     });
     this.#quotas = stored;
-    const used = yield* mapInSteps(tenants, ({ name, quotaShare }) => {
-      return { name, share: quotaShare ?? 0 };
+    const used = yield* mapInSteps(tenants, ({ name, path, quotaShare }) => {
+      return { name, path, share: quotaShare ?? 0 };
     });
     const delayed = yield* this.#throttling.measure(tenants, clock.monotonicMs());
     this.#tenants = {

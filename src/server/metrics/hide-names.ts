@@ -42,14 +42,14 @@ export function* hideInGauges(gauges: Gauges, show: ShowPath): Steps<Gauges> {
   };
 }
 
-/** A caller that cannot list the root gets a tenant's place in the list instead of its name. */
+/** A name tends to tell the path, so a tenant with a hidden path gets its place in the list. */
 export function* showTenants<Tenant extends TenantReport>(
   tenants: readonly Tenant[],
   show: ShowPath,
 ): Steps<Tenant[]> {
   const shown = yield* showPathsInSteps(tenants, show);
   return yield* mapInSteps(shown.entries(), ([at, one]) =>
-    one.path === "/*" ? { ...one, name: `#${at + 1}`, revision: null } : one,
+    one.path !== tenants[at]!.path ? { ...one, name: `#${at + 1}`, revision: null } : one,
   );
 }
 
