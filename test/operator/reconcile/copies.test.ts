@@ -160,6 +160,27 @@ describe("The superuser's password of the source", () => {
     await expectReplaced(copied);
   });
 
+  test("stays in a clone that 0.6.0 has finished, until its Secret is deleted", async () => {
+    await restore([CLAIMS], fromProd);
+    begin();
+    await expectOwnEnsemble();
+    await untilReady();
+    const { server } = world;
+    const copied = password();
+    const template = () => JSON.stringify(server.get("statefulsets", "zk")!["spec"]);
+    const before = template();
+    server.remove("secrets", "zk-admin-state");
+    const data = { username: btoa("operator"), password: btoa(copied) };
+    server.patch("secrets", server.get("secrets", "zk-admin")!, { immutable: true, data });
+    await world.upgradeOperator(world.image);
+    for (let step = 0; step < 50; step += 1) await world.step();
+    expect(status().recovery?.copiedFrom).toBeDefined();
+    expect([password(), template()]).toEqual([copied, before]);
+    server.delete("secrets", "zk-admin");
+    await world.until(() => template() !== before);
+    await expectReplaced(copied);
+  });
+
   test.each([
     ["is restored under its own name", KINDS, (text: string) => text],
     ["has copied only the volumes", [CLAIMS], fromProd],

@@ -19,6 +19,7 @@ import { readPublished, type SuperuserRecord } from "../../objects/superuser-rec
 import { OperatorError } from "../../operator-error.ts";
 import { advanceLogin, findOverlapEndMs, isUnpublished } from "../../password-rotation.ts";
 import type { Login } from "../../password-rotation.ts";
+import { isCopying, readRecord } from "../../plan/record.ts";
 import { formatTime } from "../../plan/upgrade.ts";
 import { randomSecret } from "../../tenant-grants.ts";
 import { childErrorOf } from "../children/child-error.ts";
@@ -174,7 +175,7 @@ export class Superuser {
     if (this.#record === undefined) return;
     const { login: known } = this.#record;
     const { published, state } = this.#secrets;
-    const { isCopied, overlapSeconds, isWanted } = wishOf(owner, this.#record);
+    const { isCopied, overlapSeconds, isWanted, ...wish } = wishOf(owner, this.#record);
     const nowMs = timers.wallMs();
     const isDue = nowMs >= (findOverlapEndMs(known, overlapSeconds) ?? Infinity);
     this.#outdatedPod =
@@ -190,7 +191,7 @@ export class Superuser {
     };
     const login = advanceLogin(known, request, readPublished(published)?.login.password, nowMs);
     const hasOnlyOwn = login.uid === owner.uid && login.previousPassword === undefined;
-    const madeFor = hasOnlyOwn ? homeOf(owner.ensemble.metadata) : this.#record.madeFor;
+    const madeFor = hasOnlyOwn ? homeOf(owner.ensemble.metadata) : wish.madeFor;
     // The source's first password may still be in force there.
     const first = isCopied && login.uid !== known.uid ? randomSecret() : this.#record.first;
     const record = { first, madeFor, login };
@@ -245,12 +246,22 @@ function generationOf({ spec }: Ensemble): number {
   return spec.superuser?.passwordGeneration ?? 1;
 }
 
+/**
+ * A Secret of 0.6.0 does not name its ensemble. A new salt restarts the members, so a clone that
+ * serves already keeps its own until somebody deletes the Secret.
+ */
+function presumedSourceOf(ensemble: Ensemble, { generation }: Login): string | undefined {
+  const isDue = isCopying(readRecord(ensemble)) || generation === DISCARDED;
+  return isDue ? ensemble.status?.recovery?.copiedFrom?.ensemble : undefined;
+}
+
 /** A clone's Secrets open its source, so it replaces their passwords as after a leak. */
 function wishOf({ ensemble, uid }: Owner, record: SuperuserRecord) {
-  const madeFor = record.madeFor ?? ensemble.status?.recovery?.copiedFrom?.ensemble;
+  const madeFor = record.madeFor ?? presumedSourceOf(ensemble, record.login);
   const isCopied = madeFor !== undefined && madeFor !== homeOf(ensemble.metadata);
   const { overlapSeconds = SUPERUSER_OVERLAP_SECONDS } = ensemble.spec.superuser ?? {};
   return {
+    madeFor,
     isCopied,
     overlapSeconds: isCopied ? 0 : overlapSeconds,
     isWanted: (login: Login): boolean =>
