@@ -74,13 +74,21 @@ export function hasAllLogins(member: Member, tenant: Tenant): boolean {
   return loadedBy(member, tenant)?.revision === tenant.revision;
 }
 
-/** Whether a member reports other tenants than these. */
-function hasOthers(member: Member, tenants: readonly Tenant[]): boolean {
+/** What the members' file has. `copies` are the names of the tenants whose subtree it marks. */
+interface Delivery {
+  readonly tenants: readonly Tenant[];
+  readonly copies: readonly string[];
+}
+
+/** Whether a member reports other tenants than these. A mark is not part of a revision. */
+function hasOthers(member: Member, { tenants, copies }: Delivery): boolean {
   const loaded = member.report?.tenants;
   if (loaded === undefined) return false;
-  const isLate = (one: Tenant): boolean =>
-    !hasAllLogins(member, one) ||
-    (one.adoptCopy === true && loadedBy(member, one)?.isCopy === true);
+  const isLate = (one: Tenant): boolean => {
+    if (!hasAllLogins(member, one)) return true;
+    const isMarked = loadedBy(member, one)?.isCopy === true;
+    return isMarked ? one.adoptCopy === true : copies.includes(one.name);
+  };
   return loaded.length !== tenants.length || tenants.some(isLate);
 }
 
@@ -93,13 +101,13 @@ export async function markPods(
   client: KubeClient,
   members: readonly Member[],
   { metadata: { resourceVersion } }: KubeObject,
-  tenants: readonly Tenant[],
+  delivery: Delivery,
 ): Promise<boolean> {
   const marks = members.flatMap((member) => {
     const { pod, hasVolume } = member;
     const [version, count = "0"] = annotationsOf(pod)[MARK]?.split("/") ?? [];
     const next = version === resourceVersion ? Number(count) + 1 : 0;
-    const isDue = next === 0 || (hasOthers(member, tenants) && next <= REMINDERS_MAX);
+    const isDue = next === 0 || (hasOthers(member, delivery) && next <= REMINDERS_MAX);
     if (!hasVolume || !isDue || isBeingDeleted(pod)) return [];
     const { name, namespace = "", uid } = pod.metadata;
     const metadata = {

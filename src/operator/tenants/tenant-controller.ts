@@ -180,7 +180,8 @@ export class TenantController extends ControllerBase {
     // A password that replaces another one is published only if no pod can have been missed.
     const reader = isRotating(plan) ? new FreshReader(client) : this.#options.children();
     const members = await askMembers({ ...this.#options, reader }, ensemble, run);
-    let isChanging = await markPods(client, members, plan.secret, tenants);
+    const copies = Object.keys(plan.records.copies ?? {});
+    let isChanging = await markPods(client, members, plan.secret, { tenants, copies });
     // The change that has caused a run may be ahead of the other controller's cache.
     const caReader = run.hurry.aborted ? new FreshReader(client) : this.#options.children();
     const ca = await readCa(caReader, plan.owner);

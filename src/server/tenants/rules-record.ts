@@ -91,7 +91,7 @@ export function succeed(
   return withCopies(before, { ...next, formerPaths }, tree);
 }
 
-/** A mark outlasts the file that has set it, until its subtree is adopted or deleted. */
+/** A mark outlasts the file that has set it, until its subtree is adopted, or gone at an edit. */
 function withCopies(
   before: TenancyRules | undefined,
   next: TenancyRules,
