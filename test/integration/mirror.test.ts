@@ -267,6 +267,12 @@ describe("refusals", () => {
     expect(await warnings()).toMatchObject([{ path: "/zookeeper" }]);
     await east.client.setAcl("/zookeeper", openAcl);
     expect(await warnings()).toEqual([]);
+    // It keeps the last mark that it could read. A write changes the mark as a restore does.
+    await east.client.setAcl("/zookeeper", creatorOnly);
+    await warnings();
+    await east.client.setAcl("/zookeeper", openAcl);
+    await east.client.setData("/zookeeper", "");
+    await expect(warnings()).rejects.toThrow("was restored");
   });
 
   test("a mirror with filters is no obstacle to one in the other direction", async () => {

@@ -349,7 +349,12 @@ export class MirrorRun {
     this.#landmarks = origin.landmarks.map(({ path }) => path);
     await this.#checkSource(state);
     if (origin.restoreMark === undefined) this.#status.warn("noRestoreCheck", MARK_PATH);
-    await writer.commit(state.toWrite("origin", origin));
+    // A mark that is unreadable for now must still show a restore later.
+    const isAccepted = this.#options.acceptsSource && !this.#status.wasActive;
+    const known = isAccepted ? undefined : (await state.read("origin")).value.restoreMark;
+    await writer.commit(
+      state.toWrite("origin", { ...(known && { restoreMark: known }), ...origin }),
+    );
   }
 
   /** Returns the version of the switch. A stopped mirror waits here for the end of the run. */
