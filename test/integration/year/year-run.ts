@@ -2,11 +2,12 @@
  * Twelve months. Each is a `FaultRun` with its recording clients and its checks, in which the crowd
  * and the upheavals take the place of faults. Then all comes to rest, and is measured.
  */
-import { readdirSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { FolderStore, findRanges, openArchive } from "../../../src/backup/index.ts";
 import { seededRandom } from "../../../src/base/index.ts";
+import { digestAcl } from "../../../src/client/index.ts";
 import { complaintsOf } from "../../support/checks/complaints.ts";
 import { eventually } from "../../support/eventually.ts";
 import { openPlainNetwork } from "../../support/network/plain-network.ts";
@@ -28,6 +29,7 @@ const SESSIONS_IN_A_YEAR = 1_000_000;
 const SESSIONS_IN_A_STEP = 1000;
 /** A guess at the most that a month takes at scale 1. It decides on the number of registers. */
 const MONTH_MS = 300_000;
+const SUPER_PASSWORD = "of-the-archiver";
 const NODE_FLAGS = ["--max-semi-space-size=8", "--inspect=127.0.0.1:0"];
 
 export interface YearOptions {
@@ -64,6 +66,7 @@ export async function runYear(options: YearOptions): Promise<string[]> {
       snapSizeLimitInKb: 6144,
       maxClientCnxns: 0,
       maxSessionTimeout: TENANT_SESSION_MS,
+      "DigestAuthenticationProvider.superDigest": digestAcl("super", SUPER_PASSWORD).id.id,
       "ensemble.tenants.file": tenantsFile,
       "metricsProvider.className":
         "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
@@ -168,7 +171,10 @@ class Year {
   #startArchiver(): Promise<ServerProcess> {
     const { entry, baseFolder: folder } = this.#options;
     const servers = this.#stage.ensemble.connectString();
-    const args = [...NODE_FLAGS, entry, "backup", "archive", this.#archive, "-s", servers];
+    const authFile = path.join(folder, "archiver.auth");
+    writeFileSync(authFile, `digest:super:${SUPER_PASSWORD}\n`, { mode: 0o600 });
+    const access = ["-s", servers, "--auth-file", authFile];
+    const args = [...NODE_FLAGS, entry, "backup", "archive", this.#archive, ...access];
     return startServerProcess({
       name: "archiver",
       file: process.execPath,
