@@ -55,8 +55,8 @@ export const QUORUM_KEYS = [
     default: "automatic",
     choices: ["automatic", "explicit"],
     doc:
-      "When empty disks begin an ensemble: `automatic` (once all voters are present, and none " +
-      "has served in a quorum) or `explicit` (only with an `initialize` file).",
+      "When empty disks begin an ensemble: `automatic` (once all voters are present, and no " +
+      "commit can be missing) or `explicit` (only with an `initialize` file).",
   },
   {
     name: "ensemble.id",
