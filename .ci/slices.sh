@@ -39,7 +39,7 @@ release servers-security "${vitest[@]}" test/integration/{accounts,audit,command
   test/integration/{attack-surface/*,secrets-in-logs,secured-tools,tenants*,tls}.test.ts
 release servers-backups "${vitest[@]}" test/integration/{archive*,backup-*,blame,mirror*,restore-*,subtree*}.test.ts
 release servers-tools "${vitest[@]}" test/integration/{admin*,completion,discovery,doctor,four-letter-words,health}.test.ts \
-  test/integration/{image,machines,metrics,pipes,reload,scripts,server-settings,shared-pipes,shell,signals}.test.ts \
+  test/integration/{image,last-lines,machines,metrics,pipes,reload,scripts,server-settings,shared-pipes,shell,signals}.test.ts \
   test/integration/{rebalance,runbook-retries,start-up,status,taken-ports,tutorial,unexpected-exits}.test.ts
 release servers-operator "${vitest[@]}" \
   test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts

@@ -42,6 +42,11 @@ export class PipeOutput extends Writable {
     this.#mayBlock = mayBlock;
   }
 
+  /** Blocks until nothing but the reader can hold up the output. */
+  waitForThread(): void {
+    this.#thread?.waitForStart();
+  }
+
   /** Blocks until all is written, or until that time of `performance.now()`; returns which. */
   drainUntil(endMs: number): boolean {
     while (this.#thread?.isBusy === true) {

@@ -42,6 +42,7 @@ function replaceStreams(mayBlock: () => boolean): void {
     if (value !== undefined) Object.defineProperty(process, name, { value });
   }
   process.on("exit", (code) => {
+    for (const output of [stderr, stdout]) output?.waitForThread();
     const endMs = performance.now() + DRAIN_MS_MAX;
     const isStalled = [stderr, stdout].map((output) => output?.drainUntil(endMs)).includes(false);
     if (isStalled || stdin?.isReading === true) exitWithoutThreads(code);

@@ -13,7 +13,12 @@ const BUSY = 1;
 /** A longer write is handed over in pieces. */
 const PIECE_BYTES_MAX = 128 * 1024;
 
+/** A thread starts in milliseconds, unless the process gets almost no CPU time. */
+const START_MS_MAX = 30_000;
+
 interface Shared {
+  /** 1 once the thread runs. */
+  readonly started: Int32Array;
   readonly state: Int32Array;
   /** The bytes to write, and their number. The thread owns both while it is busy. */
   readonly piece: Uint8Array;
@@ -25,7 +30,7 @@ function serveWrites(): void {
   const threads = process.getBuiltinModule("node:worker_threads");
   const { writeSync } = process.getBuiltinModule("node:fs");
   const given = threads.workerData as Shared & { descriptor: number; busy: number };
-  const { descriptor, busy, state, piece, length } = given;
+  const { descriptor, busy, started, state, piece, length } = given;
   const pauseMsMax = 50;
   const writePiece = (end: number): number => {
     for (let offset = 0, pauseMs = 1; offset < end;) {
@@ -42,6 +47,8 @@ function serveWrites(): void {
     }
     return 0;
   };
+  Atomics.store(started, 0, 1);
+  Atomics.notify(started, 0);
   for (let result = 0; ;) {
     while (Atomics.load(state, 0) !== busy) Atomics.wait(state, 0, result);
     result = writePiece(Atomics.load(length, 0));
@@ -53,6 +60,7 @@ function serveWrites(): void {
 
 export class WriterThread {
   readonly #shared: Shared = {
+    started: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)),
     state: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)),
     piece: new Uint8Array(new SharedArrayBuffer(PIECE_BYTES_MAX)),
     length: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)),
@@ -99,6 +107,11 @@ export class WriterThread {
     this.#done = done;
     this.#handOver(bytes);
     this.#worker.ref();
+  }
+
+  /** Blocks until the thread runs, if a write waits for it. */
+  waitForStart(): void {
+    if (this.isBusy) Atomics.wait(this.#shared.started, 0, 0, START_MS_MAX);
   }
 
   /** Blocks until the write is done, and then calls its `done`, or until the time is up. */
