@@ -9,7 +9,7 @@ import type { EnsembleConfig, MembershipChange } from "../../../src/client/index
 import { askAdmin } from "../../support/clients/admin-client.ts";
 import type { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 
-const user = "super:test";
+export const SUPER_LOGIN = "super:test";
 const userDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
 
 /** Settings with which the servers let the administrator do all this. */
@@ -18,7 +18,7 @@ export const administratorConfig = {
   standaloneEnabled: false,
 };
 
-export const asAdministrator = { auth: [{ scheme: "digest", auth: user }] };
+export const asAdministrator = { auth: [{ scheme: "digest", auth: SUPER_LOGIN }] };
 
 const SESSION_TIMEOUT_MS = 4000;
 /** Milliseconds to wait for the answer to one request, which may never come. */
@@ -83,7 +83,7 @@ export class Administrator {
   /** Asks the leader to hand over to `target`, or to any server if that is undefined. */
   async handOver(leader: number, target: number | undefined): Promise<void> {
     const query = target === undefined ? "" : `?target=${target}`;
-    const headers = { Authorization: `digest ${user}` };
+    const headers = { Authorization: `digest ${SUPER_LOGIN}` };
     const { host, ports } = this.#ensemble.member(leader);
     let outcome: string;
     try {

@@ -7,13 +7,13 @@ import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { FolderStore, findRanges, openArchive } from "../../../src/backup/index.ts";
 import { seededRandom } from "../../../src/base/index.ts";
-import { digestAcl } from "../../../src/client/index.ts";
 import { complaintsOf } from "../../support/checks/complaints.ts";
 import { eventually } from "../../support/eventually.ts";
 import { openPlainNetwork } from "../../support/network/plain-network.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { runCommand } from "../../support/processes/run-command.ts";
 import { startServerProcess, type ServerProcess } from "../../support/processes/server-process.ts";
+import { SUPER_LOGIN } from "../faults/administrator.ts";
 import { FaultRun } from "../faults/fault-run.ts";
 import { setStage, whenVoting, type Stage } from "../faults/stage.ts";
 import { PARENTS } from "../faults/workload.ts";
@@ -29,7 +29,6 @@ const SESSIONS_IN_A_YEAR = 1_000_000;
 const SESSIONS_IN_A_STEP = 1000;
 /** A guess at the most that a month takes at scale 1. It decides on the number of registers. */
 const MONTH_MS = 300_000;
-const SUPER_PASSWORD = "of-the-archiver";
 const NODE_FLAGS = ["--max-semi-space-size=8", "--inspect=127.0.0.1:0"];
 
 export interface YearOptions {
@@ -66,7 +65,6 @@ export async function runYear(options: YearOptions): Promise<string[]> {
       snapSizeLimitInKb: 6144,
       maxClientCnxns: 0,
       maxSessionTimeout: TENANT_SESSION_MS,
-      "DigestAuthenticationProvider.superDigest": digestAcl("super", SUPER_PASSWORD).id.id,
       "ensemble.tenants.file": tenantsFile,
       "metricsProvider.className":
         "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
@@ -172,7 +170,7 @@ class Year {
     const { entry, baseFolder: folder } = this.#options;
     const servers = this.#stage.ensemble.connectString();
     const authFile = path.join(folder, "archiver.auth");
-    writeFileSync(authFile, `digest:super:${SUPER_PASSWORD}\n`, { mode: 0o600 });
+    writeFileSync(authFile, `digest:${SUPER_LOGIN}\n`, { mode: 0o600 });
     const access = ["-s", servers, "--auth-file", authFile];
     const args = [...NODE_FLAGS, entry, "backup", "archive", this.#archive, ...access];
     return startServerProcess({
