@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { runProcess, type Version } from "./version.ts";
 
 const CLONE = join(import.meta.dirname, "../../..");
+/** The packages that only check a commit's style. Installing all others again takes minutes. */
+const STYLE_CHECKERS = /eslint|prettier|ts-api-utils/u;
 
 function git(...args: string[]): string {
   return execFileSync("git", args, { cwd: CLONE, encoding: "utf8" }).trim();
@@ -19,7 +21,7 @@ export function unpack(commit: string, root: string): Version {
   const { all, production } = lockedPackages(root);
   // A version that bundles its packages lists them all for development.
   const [needed, flags] = production.length > 0 ? [production, ["--omit=dev"]] : [all, []];
-  if (needed.every((one) => installed.has(one))) {
+  if (needed.every((one) => installed.has(one) || STYLE_CHECKERS.test(one))) {
     symlinkSync(join(CLONE, "node_modules"), join(root, "node_modules"));
   } else {
     execFileSync("npm", ["ci", ...flags, "--ignore-scripts"], { cwd: root, stdio: "inherit" });
