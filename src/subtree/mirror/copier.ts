@@ -219,7 +219,7 @@ export class Copier {
   }
 
   async #visit(subpath: string, visit: Visit, done: Promise<void>): Promise<Iterable<string>> {
-    const { reader, counters, status } = this.#parts;
+    const { reader, counters } = this.#parts;
     const isDeep = this.#deep.delete(subpath);
     const orphans = [...(this.#orphans.get(subpath) ?? [])];
     this.#orphans.delete(subpath);
@@ -241,12 +241,7 @@ export class Copier {
       this.#deep.add(subpath);
       return [subpath];
     }
-    // The target would remove such a copy again, so it is created only for a child.
-    const isLeftOut =
-      seen.copy === null &&
-      seen.original !== null &&
-      orphans.length === 0 &&
-      isSpent(seen.original, status.clock.wallMs());
+    const isLeftOut = this.#isLeftOut(seen);
     const pair = isLeftOut || this.#misfits.covers(subpath) ? { ...seen, original: null } : seen;
     const { step, conflict } = this.plan(subpath, pair);
     if (step !== undefined || conflict !== undefined) await this.awaitReplay?.();
@@ -269,10 +264,35 @@ export class Copier {
     if (!hasCopy) {
       counters.suspectParentOf(subpath);
       if (pair.original !== null) keepForNextVisit();
-      return isLeftOut && isDeep ? this.#descend(next, await reader.children(subpath, seen)) : next;
+      if (!isLeftOut) return next;
+      return this.#descend(
+        [...next, ...orphans],
+        isDeep ? await reader.children(subpath, seen) : [],
+      );
     }
     const children = isDeep || pair.copy === null ? await reader.children(subpath, pair) : [];
     return this.#descend([...next, ...orphans], children);
+  }
+
+  /** The target would remove such a copy again, so it is created only together with a child. */
+  #isLeftOut({ original, copy }: SeenPair): boolean {
+    return (
+      copy === null && original !== null && isSpent(original, this.#parts.status.clock.wallMs())
+    );
+  }
+
+  /** Returns the steps that create the parents that were left out, from the top. */
+  async #planParents(subpath: string): Promise<PathStep[]> {
+    const steps: PathStep[] = [];
+    for (let at = parentSubpath(subpath); at !== ""; at = parentSubpath(at)) {
+      const pair = await this.#parts.reader.read(at, Promise.resolve());
+      if (typeof pair === "string" || !this.#isLeftOut(pair)) break;
+      const plan = this.plan(at, pair);
+      this.prepare(at, pair, plan);
+      steps.unshift({ subpath: at, step: plan.step!, hasReceipt: pair.receipt !== null });
+    }
+    if (steps.length > 0) await this.awaitReplay?.();
+    return steps;
   }
 
   /** Whether a step changes the ACL of a copy, or such a step must follow it. */
@@ -318,11 +338,16 @@ export class Copier {
     return planStep(pair, { policy, writer: target.writer, fills, isExclusive });
   }
 
-  /** Follows the plan for a relative path. Returns the paths to visit because of it. */
+  /**
+   * Follows the plan for a relative path. Returns the paths to visit because of it.
+   *
+   * @param parents are created in the transaction of its step.
+   */
   async #follow(
     subpath: string,
     pair: SeenPair,
     visit: Visit,
+    parents: readonly PathStep[] = [],
   ): Promise<{ next: string[]; hasCopy: boolean }> {
     const { reader, writer, status, options } = this.#parts;
     const { original, copy, receipt } = pair;
@@ -331,9 +356,17 @@ export class Copier {
     this.prepare(subpath, pair, plan);
     if (step !== undefined) {
       try {
-        await writer.execute(subpath, step, receipt !== null);
+        await writer.execute(subpath, step, receipt !== null, parents);
       } catch (error) {
-        return { next: this.#afterFailure(subpath, step, error), hasCopy: copy !== null };
+        const mayLackParents = parents.length === 0 && lacksParent(step, error);
+        const leftOut = mayLackParents ? await this.#planParents(subpath) : [];
+        if (leftOut.length > 0) return this.#follow(subpath, pair, visit, leftOut);
+        return { next: this.#afterFailure(subpath, step, parents, error), hasCopy: copy !== null };
+      }
+      for (const parent of parents) {
+        status.wrote("create", pathAt(options.target.root, parent.subpath), undefined);
+        // The replay may have passed it since it was read.
+        this.#add(parent.subpath, true);
       }
       status.wrote(step.type, pathAt(options.target.root, subpath), conflict);
       // The replay may have looked at the target before this write.
@@ -364,9 +397,14 @@ export class Copier {
     return { next: mayInherit ? [subpath] : [], hasCopy: true };
   }
 
-  #afterFailure(subpath: string, step: Step, error: unknown): string[] {
-    const parent = parentSubpath(subpath);
-    const isOrphan = step.type === "create" && hasCode(error, "noNode");
+  #afterFailure(
+    subpath: string,
+    step: Step,
+    parents: readonly PathStep[],
+    error: unknown,
+  ): string[] {
+    const parent = parentSubpath(parents[0]?.subpath ?? subpath);
+    const isOrphan = lacksParent(step, error);
     if (isOrphan && subpath === "") throw new Interruption("The parent of the target was deleted");
     const isLockedOut =
       ["create", "delete"].includes(step.type) &&
@@ -390,7 +428,8 @@ export class Copier {
     const isRefusal = error instanceof ZkError && hasCode(error, ...refusals);
     if (!isRefusal && !(error instanceof AclReplaced)) throw error;
     if (hasCode(error, "quotaExceeded")) this.#overQuota.add(subpath);
-    const lacksTtl = hasCode(error, "unimplemented") && createsTtl(step);
+    const steps = [step, ...parents.map((one) => one.step)];
+    const lacksTtl = hasCode(error, "unimplemented") && steps.some(createsTtl);
     this.#report(subpath, "refused", lacksTtl ? NO_TTL : error.message);
     return [];
   }
@@ -410,6 +449,10 @@ export class Copier {
       throw new MirrorError("conflict", `Conflict at '${path}' of the target: ${reason}`);
     }
   }
+}
+
+function lacksParent(step: Step, error: unknown): boolean {
+  return step.type === "create" && hasCode(error, "noNode");
 }
 
 function createsTtl(step: Step): boolean {

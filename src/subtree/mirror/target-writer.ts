@@ -72,9 +72,17 @@ export class TargetWriter {
     }
   }
 
-  /** @throws ZkError when the target rejects the step, or the copy has changed; AclReplaced. */
-  async execute(subpath: string, step: Step, hasReceipt: boolean): Promise<void> {
-    await this.executeAll([{ subpath, step, hasReceipt }]);
+  /**
+   * @param before precede the step in its transaction.
+   * @throws ZkError when the target rejects the step, or the copy has changed; AclReplaced.
+   */
+  async execute(
+    subpath: string,
+    step: Step,
+    hasReceipt: boolean,
+    before: readonly PathStep[] = [],
+  ): Promise<void> {
+    await this.executeAll([...before, { subpath, step, hasReceipt }]);
     if (step.type !== "setAcl") return;
     // A transaction cannot set an ACL. This request is bound to the session that has the lock.
     this.#signal.throwIfAborted();
