@@ -64,6 +64,8 @@ export class Handover {
   #verifier: Verifier | undefined;
   #finishing: Promise<HandoverReport> | undefined;
   #isSourceStopped = false;
+  /** A position of the source after the stop. */
+  #stopZxid: bigint | undefined;
   /** The copies up to this zxid of the target had an original after the stop. */
   #equalZxid = 0n;
 
@@ -125,9 +127,12 @@ export class Handover {
     if (!this.#stopMirror.signal.aborted) {
       this.#equalZxid = verifier.targetZxid;
       const differences = await this.#check(verifier);
+      this.#stopZxid ??= verifier.sourceZxid;
       const left = differences.find(({ writes }) => writes > 0) ?? differences[0];
       if (left !== undefined)
         return { ...behind(this.#describe(left)), awaitsSessions: left.writes === 0 };
+      // The verifier does not see ACLs.
+      if (this.#replayedZxid < this.#stopZxid) return behind("Copying the last ACLs");
       this.#stopMirror.abort();
     }
     // Only a check after the mirror's last write counts.
@@ -139,11 +144,14 @@ export class Handover {
     return behind(message);
   }
 
+  /** The mirror also passes a write that was refused, so both facts must be of one instant. */
+  get #replayedZxid(): bigint {
+    return this.#status.progress().problems.length > 0 ? 0n : this.#status.caughtUpZxid;
+  }
+
   /** If the target's clock is behind, a copy has the older mtime even after its renewal. */
   async #check(verifier: Verifier): Promise<Difference[]> {
-    // The mirror also passes a write that was refused, so both facts must be of one instant.
-    const isBlocked = this.#status.progress().problems.length > 0;
-    const replayedZxid = isBlocked ? 0n : this.#status.caughtUpZxid;
+    const replayedZxid = this.#replayedZxid;
     const differences = await verifier.check();
     return differences.filter(
       ({ renewalZxid }) => renewalZxid === undefined || renewalZxid > replayedZxid,

@@ -98,7 +98,10 @@ export class MirrorRun {
     this.#leave = (signal) => {
       const unfenced = new TargetWriter(target, fence && { ...fence, switchVersion: -1 }, signal);
       const readCopy = (subpath: string) => reader.readCopy(subpath, { withData: false });
-      return this.#cleanUp({ target, readCopy, writer: unfenced }, state);
+      return this.#cleanUp(
+        { target, readCopy, writer: unfenced, isExclusive: fence === null },
+        state,
+      );
     };
     const basics = { target, reader, writer, status, options, ending };
     const counters = new Counters(basics, source);

@@ -24,6 +24,8 @@ export interface LockParts {
   /** Returns a string if the copy is unreadable. */
   readonly readCopy: (subpath: string) => Promise<Omit<Pair, "original"> | string>;
   readonly writer: TargetWriter;
+  /** Whether a copy needs no receipt. */
+  readonly isExclusive: boolean;
 }
 
 export class UnlockedCopies {
@@ -64,7 +66,7 @@ export class UnlockedCopies {
 
   /** Returns the children that may have inherited the interim ACL. */
   async #lockOne(subpath: string, parts: LockParts, mayInherit: boolean): Promise<string[]> {
-    const { target, readCopy, writer } = parts;
+    const { target, readCopy, writer, isExclusive } = parts;
     const found = await readCopy(subpath);
     // An interim ACL lets the mirror read.
     if (typeof found === "string" || found.copy === null || !isInterim(found.copy.acl)) {
@@ -81,7 +83,7 @@ export class UnlockedCopies {
     // No later run could complete such a copy.
     const locksOut = (isHeld || isUndone) && !target.writer.may(acl, Perms.admin);
     // The receipt of the step would hide the change of another client.
-    if (locksOut || !isProven(found)) return children;
+    if (locksOut || !(isExclusive || isProven(found))) return children;
     await writer.execute(subpath, { type: "setAcl", stat, acl }, true);
     this.#all.delete(subpath);
     return children;

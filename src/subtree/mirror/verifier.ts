@@ -64,6 +64,11 @@ export class Verifier {
     return this.#ending.signal;
   }
 
+  /** A position of the source that is no earlier than the last check. */
+  get sourceZxid(): bigint {
+    return this.#sides.source.client.lastZxidSeen;
+  }
+
   /** A position of the target that the next check covers. */
   get targetZxid(): bigint {
     return this.#sides.target.client.lastZxidSeen;

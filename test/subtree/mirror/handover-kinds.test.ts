@@ -1,7 +1,8 @@
 /** A moved tree has the source's containers and TTL znodes, which each side removes by itself. */
 import { expect, onTestFinished, test, vi } from "vitest";
-import { ZkError } from "../../../src/client/index.ts";
+import { ZkError, digestAcl } from "../../../src/client/index.ts";
 import { wantsStoredOwner } from "../../../src/client/stored-owner.ts";
+import { orNull } from "../../../src/recipes/index.ts";
 import { Handover, MirrorStatus, type HandoverReport } from "../../../src/subtree/mirror/index.ts";
 import { systemTimers as clock } from "../../../src/system/index.ts";
 import { Perms, openAcl } from "../../../src/wire/index.ts";
@@ -49,7 +50,7 @@ async function open(...targetSettings: string[]) {
       stop.abort();
       await ended;
     });
-    return { ended };
+    return { ended, stop };
   };
   const until = (request: "report" | "finish", report: HandoverReport) =>
     vi.waitFor(async () => expect(await handover[request]()).toEqual(report), WAIT);
@@ -136,6 +137,31 @@ test("what the target removes is copied again only for a znode that the source k
     "/expired": 1,
     "/expired/kept": "persistent",
   });
+});
+
+test("a child is copied however soon the target removes its empty parents", async () => {
+  const { team, copy, target, atTarget, start, caughtUp, verified, kinds } =
+    await open(NEVER_REAPS);
+  const { connect } = target;
+  target.connect = () => connect("tenant");
+  const spent = ["/app/closed/outer/inner", "/app/closed/outer"];
+  const reap = async (): Promise<void> => {
+    for (const path of spent) await orNull(copy.delete(path), "noNode", "notEmpty");
+  };
+  atTarget((client) => (client.intercept = (_, send) => send().finally(reap)));
+  await team.create("/app/closed");
+  for (const path of spent.toReversed()) await team.create(path, "", withTtl(1));
+  const readOnly = [{ ...openAcl[0]!, perms: Perms.read | Perms.admin }];
+  await team.setAcl("/app/closed", readOnly);
+  start();
+  await caughtUp();
+  await team.create("/app/closed/outer/inner/kept");
+  await verified();
+  expect(await kinds()).toEqual({
+    ...{ "/closed": "persistent", "/closed/outer": 1, "/closed/outer/inner": 1 },
+    "/closed/outer/inner/kept": "persistent",
+  });
+  expect((await copy.getAcl("/app/closed")).acl).toEqual(readOnly);
 });
 
 test("the target removes a lock's container after the move", async () => {
@@ -263,6 +289,44 @@ test("a renewal that is refused while the stop is being confirmed is not verifie
   });
   const detail = "At '/app/lease', its copy would expire first";
   expect(await handover.finish()).toMatchObject({ state: "behind", detail });
+});
+
+test("the last change of an ACL is not verified before its copy", async () => {
+  const { team, copy, handover, atTarget, start, caughtUp, verified } = await open(NEVER_REAPS);
+  await team.create("/app/secret");
+  let gate = Promise.resolve();
+  atTarget((client) => (client.intercept = (_, send) => gate.then(send)));
+  start();
+  await caughtUp();
+  const write = Promise.withResolvers<undefined>();
+  gate = write.promise;
+  const closed = [digestAcl("super", "secret")];
+  await team.setAcl("/app/secret", closed);
+  const early = handover.finish();
+  await early.finally(() => write.resolve(undefined));
+  expect(await early).toEqual({ state: "behind", detail: "Copying the last ACLs" });
+  await verified();
+  expect((await copy.getAcl("/app/secret")).acl).toEqual(closed);
+});
+
+test("a copier that is ended leaves no interim ACL", async () => {
+  const { team, copy, target, atTarget, start, caughtUp } = await open(NEVER_REAPS);
+  const { connect } = target;
+  target.connect = () => connect("tenant");
+  const readOnly = [{ ...openAcl[0]!, perms: Perms.read | Perms.admin }];
+  await team.create("/app/closed", "", { acl: readOnly });
+  atTarget((client) => {
+    client.intercept = async (writes, send) => {
+      const result = await send();
+      if (writes.some(({ path }) => path === "/app/closed/child")) stop.abort();
+      return result;
+    };
+  });
+  const { ended, stop } = start();
+  await caughtUp();
+  await team.create("/app/closed/child");
+  expect(await ended).toBeUndefined();
+  expect((await copy.getAcl("/app/closed")).acl).toEqual(readOnly);
 });
 
 test("a renewed copy is verified although the target's clock is behind", async () => {
