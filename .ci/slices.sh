@@ -47,6 +47,7 @@ extended on-call ALONE "${vitest[@]}" test/integration/on-call/*.test.ts
 extended machine-procedures "${vitest[@]}" test/integration/procedures/*.test.ts
 extended unmerged-week "${vitest[@]}" test/integration/unmerged-week.test.ts
 extended console "${vitest[@]}" test/integration/console/*.test.ts
+release slow-long ENSEMBLE_SCALE_PERCENT=20 .ci/slow-tests --long
 release operator-states "${vitest[@]}" test/operator/reconcile/states.test.ts
 release option-pairs "${vitest[@]}" test/sim/pairs/sweep.test.ts test/integration/option-pairs.test.ts
 

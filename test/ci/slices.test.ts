@@ -36,8 +36,10 @@ test("each test file is in the gate or in a slice", () => {
   expect(unrun, "Add these files to a row of .ci/slices.sh").toEqual([]);
 });
 
-test("the gate runs what npm test leaves out, and a release slice what both shorten", () => {
-  expect(gate).toContain(" .ci/slow-tests ");
+test("the gate and the release suite run what npm test leaves out or shortens", () => {
+  expect(gate).toContain(" .ci/slow-tests --short ");
+  const release = rows.filter(([group]) => group === "release");
+  expect(release.map((row) => row.slice(-2))).toContainEqual([".ci/slow-tests", "--long"]);
   const having = (pattern: RegExp): string[] =>
     globSync("test/**/*.ts").filter((file) => pattern.test(readFileSync(file, "utf8")));
   const quick = ["unit", "sim", "smoke"].flatMap(listSuite);
