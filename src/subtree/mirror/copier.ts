@@ -288,8 +288,9 @@ export class Copier {
       const pair = await this.#parts.reader.read(at, Promise.resolve());
       if (typeof pair === "string" || !this.#isLeftOut(pair)) break;
       const plan = this.plan(at, pair);
+      if (plan.step === undefined) break;
       this.prepare(at, pair, plan);
-      steps.unshift({ subpath: at, step: plan.step!, hasReceipt: pair.receipt !== null });
+      steps.unshift({ subpath: at, step: plan.step, hasReceipt: pair.receipt !== null });
     }
     if (steps.length > 0) await this.awaitReplay?.();
     return steps;

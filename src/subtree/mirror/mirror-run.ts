@@ -339,10 +339,12 @@ export class MirrorRun {
     return this.#options.filter.hasAll ? { ...origin, isWhole: true } : origin;
   }
 
-  async #checkSource(state: StoredState): Promise<void> {
+  /** Returns the stored origin, which the source matches; null if the user accepts any source. */
+  async #checkSource(state: StoredState): Promise<Origin | null> {
     const { value } = await state.read("origin");
-    if (this.#options.acceptsSource && !this.#status.wasActive) return;
+    if (this.#options.acceptsSource && !this.#status.wasActive) return null;
     await checkOrigin(this.#sides.source, value);
+    return value;
   }
 
   /** Stores the present landmarks, if the source is still the known one. */
@@ -350,11 +352,9 @@ export class MirrorRun {
     if (state === null) return;
     const origin = await this.#readOrigin();
     this.#landmarks = origin.landmarks.map(({ path }) => path);
-    await this.#checkSource(state);
+    const known = (await this.#checkSource(state))?.restoreMark;
     if (origin.restoreMark === undefined) this.#status.warn("noRestoreCheck", MARK_PATH);
     // A mark that is unreadable for now must still show a restore later.
-    const isAccepted = this.#options.acceptsSource && !this.#status.wasActive;
-    const known = isAccepted ? undefined : (await state.read("origin")).value.restoreMark;
     await writer.commit(
       state.toWrite("origin", { ...(known && { restoreMark: known }), ...origin }),
     );
