@@ -1,7 +1,7 @@
 /** `create`: creates a node of any kind. */
 import { EnsembleError, findAmbiguousUnit, parseRetention } from "../../../base/index.ts";
 import { MultiError, ZkError } from "../../../client/index.ts";
-import type { CreateModeName, CreateNode, EnsembleClient } from "../../../client/index.ts";
+import type { CreateModeName, CreateNode } from "../../../client/index.ts";
 import { isAcl, parseAcl } from "../acl-text.ts";
 import { explainingSize, fromFileFlag, readData } from "../data-file.ts";
 import { missingParents } from "../missing-parents.ts";
@@ -19,7 +19,10 @@ export const create: ShellCommand = {
     { name: "-e", text: "ephemeral: deleted with this session" },
     { name: "-c", text: "container: deleted some time after its last child" },
     { name: "-t", value: "ttl", text: "deleted if unchanged and childless this long: 30s, or ms" },
-    { name: "-p", text: "also create missing parents: persistent, empty, and with the same ACL" },
+    {
+      name: "-p",
+      text: "also create missing parents, with the same ACL; open if that forbids the create",
+    },
     fromFileFlag,
   ],
   words: ["path", "[data]", "[acl]"],
@@ -30,7 +33,7 @@ export const create: ShellCommand = {
     const { mode = "persistent", acl, ttlMs } = node;
     const options = { mode, ...(acl && { acl }), ...(ttlMs !== undefined && { ttlMs }) };
     const write = args.flags.has("-p")
-      ? createWithParents(client, node)
+      ? createWithParents(context, node)
       : client.create(node.path, node.data, options);
     const path = await explainingSize(node.data, write);
     show({ path }, () => [`Created ${path}`]);
@@ -71,7 +74,8 @@ async function nodeOf(
  * Creates the node and its parents in one transaction, so that a failure leaves no parents. An open
  * parent would let anybody replace the node, so they get its ACL, unless that forbids this create.
  */
-async function createWithParents(client: EnsembleClient, node: CreateNode): Promise<string> {
+async function createWithParents(context: ShellContext, node: CreateNode): Promise<string> {
+  const { client, remark } = context;
   let { acl } = node;
   for (let tries = 1; ; tries++) {
     const parents = node.path.startsWith("/") ? await missingParents(client, node.path) : [];
@@ -83,6 +87,10 @@ async function createWithParents(client: EnsembleClient, node: CreateNode): Prom
     }));
     try {
       const result = (await client.multi([...ops, node])).at(-1);
+      if (acl !== node.acl && parents.length > 0) {
+        const why = "the given one forbids this create below them. Protect them with setAcl";
+        remark(`warning: the open ACL was used for the new parents ${parents.join(", ")}: ${why}`);
+      }
       return result?.type === "create" ? result.path : node.path;
     } catch (error) {
       if (!(error instanceof MultiError)) throw error;

@@ -73,10 +73,13 @@ export function testShellOn(server: Server): void {
   test("create -p protects new parents like the znode, if it can create below them", async () => {
     const { shell, client } = await place(server);
     const permsOf = async (path: string) => (await client.getAcl(path)).acl.map((one) => one.perms);
-    await shell("create -p /kept/in/secret x world:anyone:cr");
+    expect((await shell("create -p /kept/in/secret x world:anyone:cr")).told).toBe("");
     expect([await permsOf("/kept"), await permsOf("/kept/in")]).toEqual([[5], [5]]);
     expect((await shell("delete /kept/in/secret")).exitCode).toBe(6);
-    await shell("create -p /open/fixed x world:anyone:r");
+    const { told, exitCode } = await shell("create -p /open/fixed x world:anyone:r");
+    expect([told, exitCode]).toEqual([expect.stringMatching(/open ACL.* \/open\b/u), 0]);
+    for (const line of ["/open/next x world:anyone:r", "/plain/node x"])
+      expect((await shell(`create -p ${line}`)).told).toBe("");
     expect([await permsOf("/open"), await permsOf("/open/fixed")]).toEqual([[31], [1]]);
     expect((await shell("create -p /open/fixed/a/b x world:anyone:cr")).exitCode).toBe(6);
   });
