@@ -24,6 +24,14 @@ test("blame finds a deletion by its path below the shell's chroot", async () => 
   expect(JSON.parse(lines.at(-1) ?? "")).toMatchObject({ path: "/app/gone", deletionCount: 1 });
 });
 
+test("cp names the setting that a TTL znode needs at the target", async () => {
+  const port = await startLeader("admin.enableServer=false\nextendedTypesEnabled=true");
+  const input = `create -t 1h /lease\ncp /lease /copy --to ${await startServer()}`;
+  const words = ["shell", "-s", `127.0.0.1:${port}`, "-t", "40000"];
+  const { told } = await new ShellRun(words, { input }).done;
+  expect(told).toMatch(/Cannot copy to '\/copy': TTL znodes are disabled.*extendedTypesEnabled/u);
+});
+
 /** A client that lets another one write just before each transaction that deletes. */
 class OvertakenClient extends EnsembleClient {
   overtake: () => Promise<unknown> = () => Promise.resolve();

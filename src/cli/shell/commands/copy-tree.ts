@@ -62,8 +62,18 @@ export async function writeCopy(
     await (isSingle || isScript ? withLastWords(stopped, write) : write());
   } catch (error) {
     if (hasBegun) remark(`The copy is incomplete; ${advice}`);
-    const cause = error instanceof SubtreeError ? error.cause : error;
-    if (!(cause instanceof ZkError)) throw error;
-    throw ZkError.withCode(cause.code, "copy to", { path: cause.path ?? target, cause });
+    throw explain(error, target);
   }
+}
+
+/** Of an import's advice, only that about the servers' settings fits a copy, which has no file. */
+function explain(error: unknown, target: string): unknown {
+  const cause = error instanceof SubtreeError ? error.cause : error;
+  if (!(cause instanceof ZkError)) return error;
+  const options = { path: cause.path ?? target, cause };
+  const isUnsupported = error instanceof SubtreeError && error.code === "unsupported";
+  if (!isUnsupported || cause.code === "invalidAcl")
+    return ZkError.withCode(cause.code, "copy to", options);
+  const reason = error.problem.replace(/^Cannot import '.*?': /u, "");
+  return ZkError.because(cause.code, "copy to", { ...options, reason });
 }
