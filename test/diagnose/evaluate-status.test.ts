@@ -576,6 +576,26 @@ test("too few whole disks are found, although no member has heard of them", () =
   );
 });
 
+test("voters that wait for data which nobody has are not told to check their ports", () => {
+  const looks = (id: number, lastZxid: string, ...more: string[]) =>
+    answers(id, null, [
+      "Cause: looking-for-leader: It looks",
+      `Branch: ${JSON.stringify({ currentEpoch: 0, lastZxid })}`,
+      ...more,
+    ]);
+  const lacks = (id: number) => looks(id, "0x0", "Restraint: lacks-data: It does not stand");
+  const adviceOf = (...probes: Probe[]) => evaluate(lines(2), ...probes).next.join("\n");
+  for (const other of [lacks(2), looks(2, "0x0")]) {
+    expect(adviceOf(lacks(1), other)).toMatch(/^bring the lost disks back, .* restore a backup/u);
+    expect(adviceOf(lacks(1), other)).not.toContain("ports");
+  }
+  // The other voter has the data, or is ZooKeeper and may have it.
+  for (const other of [looks(2, "0x100000010"), answers(2, null)])
+    expect(adviceOf(lacks(1), other)).toMatch(/^check that .* ports/u);
+  expect(adviceOf(looks(1, "0x0"), looks(2, "0x0"))).toMatch(/^check that .* ports/u);
+  expect(adviceOf(lacks(1), fails(2, "connectionRefused"))).not.toContain("lost disks");
+});
+
 test("observers do not count towards the quorum of disks that have lost their logs", () => {
   const all = [...three, ...[4, 5, 6].map((id) => `server.${id}=zk${id}:2888:3888:observer;2181`)];
   const incomplete = ["Cause: incomplete-disk: No log", ...all.map((line) => `Member: ${line}`)];

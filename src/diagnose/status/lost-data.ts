@@ -21,7 +21,7 @@ export function adviseOnLostDisks(members: Members, observation: Observation): s
     return isMemberListComplete(observation) && failuresToStop(votes, config) > 0;
   };
   const seen = probes.filter(reportOf);
-  const usable = seen
+  const usable = (isAllDataLost(probes) ? [] : seen)
     .filter((probe) => !isIncomplete(probe) || endOf(probe) > 0n)
     .sort((a, b) => +voters.includes(b) - +voters.includes(a))
     .sort((a, b) => Number(endOf(b) - endOf(a)) || +isIncomplete(a) - +isIncomplete(b));
@@ -65,6 +65,15 @@ export function adviseOnLostDisks(members: Members, observation: Observation): s
       `stop all servers, ${INITIALIZE}, and start ${who} first; failing that, run ` +
       "'ensemble recover zoo.cfg' there",
   ];
+}
+
+/** Whether a voter waits for data that it knows of, although every server has an empty log. */
+function isAllDataLost(probes: readonly Probe[]): boolean {
+  const reports = probes.map(reportOf);
+  return (
+    reports.some((report) => report?.restraint?.rule === "lacks-data") &&
+    reports.every((report) => report?.standing && report.standing.lastZxid <= 0n)
+  );
 }
 
 function mayBeginEnsemble(probe: Probe): boolean {
