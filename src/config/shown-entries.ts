@@ -1,5 +1,6 @@
 /** Prepares settings for display, without passwords and their digests. */
 import { HIDDEN, hideSecrets } from "../base/index.ts";
+import { SESSION_PASSWORDS_KEY } from "./keys/config-keys-encryption.ts";
 import { findExactKey } from "./keys/index.ts";
 import type { Property } from "./syntax/properties.ts";
 
@@ -17,6 +18,7 @@ export function showEntries(entries: readonly Property[]): readonly ShownEntry[]
 }
 
 export function isSecretSetting(key: string, value: string): boolean {
+  if (key.endsWith(SESSION_PASSWORDS_KEY)) return false;
   return value.startsWith("digest:") || /passw|secret|superDigest|operatorDigest/iu.test(key);
 }
 

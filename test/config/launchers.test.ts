@@ -62,6 +62,11 @@ describe("A variable", () => {
     expect(load({ CLIENT_JVMFLAGS: "-Djute.maxbuffer=9999" }).told).toEqual([]);
   });
 
+  test("cannot give a member guessable session passwords behind the operator's back", () => {
+    const JVMFLAGS = "-Dzookeeper.ensemble.session.passwords=zookeeper";
+    expect(() => readMemberSource({ JVMFLAGS })).toThrow("spec.config");
+  });
+
   test("that a member does not read is named", () => {
     const source = readMemberSource({ KAFKA_OPTS: "-Dzookeeper.snapCount=7" });
     expect(parseServerConfig(START, FILE, () => null, source).warnings).toMatchObject([

@@ -6,6 +6,8 @@ test.each([
   ["SASLAuthenticationProvider.superPassword", "hush", "***"],
   ["zookeeper.DigestAuthenticationProvider.superDigest", "super:hush", "***"],
   ["ensemble.operatorDigest", "operator:hush", "***"],
+  ["ensemble.session.passwords", "zookeeper", "zookeeper"],
+  ["ensemble.session.password", "hush", "***"],
   ["ensemble.jwt.keys", '{"keys":[{"d":"hush"}]}', "***"],
   ["ensemble.jwt.keysUrl", "https://example.org/keys?token=hush", "https://example.org/keys?***"],
   ["ensemble.jwt.keysFile", "/etc/keys.json", "/etc/keys.json"],
