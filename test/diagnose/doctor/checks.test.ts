@@ -508,3 +508,19 @@ test("a missing guard against empty disks, or an empty value, is only advice", (
   const emptied = { ...settingsWith(), warnings: [empty] };
   expect(adviceOf(beforeStart({ settings: emptied }))).toEqual([expect.any(String)]);
 });
+
+test("a server of 0.6 still needs a setting against empty disks", () => {
+  const curesOf = (release: string, settings = settingsWith()) => {
+    const facts = running({ 2: { settings } });
+    const version = `3.9.5-ensemble-${release}`;
+    const members = facts.status!.members.map((member) => ({ ...member, version }));
+    return lostDisk
+      .run({ ...facts, servers: [facts.servers[1]!], status: { ...facts.status!, members } })
+      .map((one) => "cure" in one && one.cure);
+  };
+  const automatic = settingsWith({ "ensemble.bootstrap": "automatic" });
+  expect(curesOf("0.6.0", automatic)).toEqual([expect.stringContaining("bootstrap=explicit")]);
+  expect(curesOf("0.6.0", settingsWith({ "ensemble.bootstrap": "Explicit" }))).toEqual([]);
+  expect(curesOf("0.6.0", settingsWith({ "db.autocreate": "false" }))).toEqual([]);
+  for (const release of ["0.7.0", "0.60.0"]) expect(curesOf(release, automatic)).toEqual([]);
+});
