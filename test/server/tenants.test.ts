@@ -214,6 +214,29 @@ test("a subtree is adopted only by consent, and the root last", async () => {
   await refused((await open()).getData("/shop/public"));
 });
 
+test("a tenant cannot get the closed znodes of a taken path through its open root", async () => {
+  const { open, edit, whenStates, root } = await start("closeRoot=false");
+  await root.create("/shop");
+  await root.create("/shop/theirs", "secret", { acl: [digestAcl("other", "three")] });
+  await edit(SHOP);
+  await whenStates("PathTaken");
+  const shop = await open(digest("shop:one"));
+  for (const client of [shop, await open()]) {
+    await refused(client.setAcl("/shop", own));
+    await refused(client.setAcl("/shop", [...openAcl, ...own]));
+    await client.setAcl("/shop", [...openAcl, { ...own[0], perms: Perms.read }]);
+  }
+  await shop.setAcl(await shop.create("/shop/mine"), own);
+  await expect(shop.create("/shop", "", { acl: own })).rejects.toMatchObject({
+    code: "nodeExists",
+  });
+  await refused(shop.getData("/shop/theirs"));
+  // The entry is all that it takes.
+  await root.setAcl("/shop", [...openAcl, ...own]);
+  await whenStates("Ready");
+  expect((await shop.getText("/shop/theirs")).text).toBe("secret");
+});
+
 test("a revoked password loses all its sessions, also with creates in flight", async () => {
   const { open, edit, whenStates, root } = await start(SHOP + BANK);
   await whenStates("Ready", "Ready");

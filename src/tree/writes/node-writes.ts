@@ -190,6 +190,8 @@ export class NodeWrites {
     if (acl === null) return ErrorCode.invalidAcl;
     const node = this.#checked(Perms.admin, request);
     if (typeof node === "number") return node;
+    if (this.#tenants?.adopts(path, acl) === true && !isSuper(request.authInfo))
+      return ErrorCode.noAuth;
     if (!isVersion(op.version, node.aversion)) return ErrorCode.badVersion;
     const version = nextVersion(node.aversion);
     if (!this.limits.allowsLength(path, 0, acl)) return ErrorCode.badArguments;

@@ -78,6 +78,12 @@ export class TenantRules {
     return former?.path === text && !isAllowed(grantedAcl(former, [], true), perms, authInfo);
   }
 
+  /** Whether `acl` would give a taken path to its tenant, with all closed znodes below it. */
+  adopts(path: PathKey, acl: readonly Acl[]): boolean {
+    const tenant = this.isOn ? this.#present.get(path.text) : undefined;
+    return tenant !== undefined && this.ownerOf(path) === undefined && !isPathTaken(tenant, acl);
+  }
+
   /** A former subtree stays closed for as long as its root has its tenant's ACL. */
   #formerOwnerOf(path: PathKey): TenantTree | undefined {
     if (this.#former.isEmpty) return undefined;
