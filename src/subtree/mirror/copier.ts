@@ -12,13 +12,13 @@ import { pathAt } from "../subtree-format.ts";
 import { parentSubpath } from "../subtree-table.ts";
 import type { Counters } from "./counters.ts";
 import { HeldCopies } from "./held-copies.ts";
-import { isSpent } from "./kinds.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
 import { MisfitCopies } from "./misfit-copies.ts";
 import type { PairReader, SeenPair } from "./pair-reader.ts";
 import { planStep, type Pair, type Plan, type Step } from "./plan-step.ts";
+import { isLeftOut, readSpentParents } from "./spent-parents.ts";
 import type { Problem } from "./state-format.ts";
 import type { PathStep, TargetWriter } from "./target-writer.ts";
 
@@ -50,6 +50,12 @@ interface Visit {
   replay: "none" | "begun" | "done";
   /** Whether it has created or deleted the copy, so that the ACL that was read is gone. */
   isReplaced?: boolean;
+}
+
+interface Followed {
+  /** The paths to visit next. */
+  readonly next: readonly string[];
+  readonly hasCopy: boolean;
 }
 
 export class Copier {
@@ -219,7 +225,7 @@ export class Copier {
   }
 
   async #visit(subpath: string, visit: Visit, done: Promise<void>): Promise<Iterable<string>> {
-    const { reader, counters } = this.#parts;
+    const { reader, counters, status } = this.#parts;
     const isDeep = this.#deep.delete(subpath);
     const orphans = [...(this.#orphans.get(subpath) ?? [])];
     this.#orphans.delete(subpath);
@@ -241,8 +247,8 @@ export class Copier {
       this.#deep.add(subpath);
       return [subpath];
     }
-    const isLeftOut = this.#isLeftOut(seen);
-    const pair = isLeftOut || this.#misfits.covers(subpath) ? { ...seen, original: null } : seen;
+    const leavesOut = isLeftOut(seen, status.clock.wallMs());
+    const pair = leavesOut || this.#misfits.covers(subpath) ? { ...seen, original: null } : seen;
     const { step, conflict } = this.plan(subpath, pair);
     if (step !== undefined || conflict !== undefined) await this.awaitReplay?.();
     // An ACL takes several requests, and the replay must not write between them, nor end them.
@@ -264,7 +270,7 @@ export class Copier {
     if (!hasCopy) {
       counters.suspectParentOf(subpath);
       if (pair.original !== null) keepForNextVisit();
-      if (!isLeftOut) return next;
+      if (!leavesOut) return next;
       return this.#descend(
         [...next, ...orphans],
         isDeep ? await reader.children(subpath, seen) : [],
@@ -272,28 +278,6 @@ export class Copier {
     }
     const children = isDeep || pair.copy === null ? await reader.children(subpath, pair) : [];
     return this.#descend([...next, ...orphans], children);
-  }
-
-  /** The target would remove such a copy again, so it is created only together with a child. */
-  #isLeftOut({ original, copy }: SeenPair): boolean {
-    return (
-      copy === null && original !== null && isSpent(original, this.#parts.status.clock.wallMs())
-    );
-  }
-
-  /** Returns the steps that create the parents that were left out, from the top. */
-  async #planParents(subpath: string): Promise<PathStep[]> {
-    const steps: PathStep[] = [];
-    for (let at = parentSubpath(subpath); at !== ""; at = parentSubpath(at)) {
-      const pair = await this.#parts.reader.read(at, Promise.resolve());
-      if (typeof pair === "string" || !this.#isLeftOut(pair)) break;
-      const plan = this.plan(at, pair);
-      if (plan.step === undefined) break;
-      this.prepare(at, pair, plan);
-      steps.unshift({ subpath: at, step: plan.step, hasReceipt: pair.receipt !== null });
-    }
-    if (steps.length > 0) await this.awaitReplay?.();
-    return steps;
   }
 
   /** Whether a step changes the ACL of a copy, or such a step must follow it. */
@@ -340,7 +324,7 @@ export class Copier {
   }
 
   /**
-   * Follows the plan for a relative path. Returns the paths to visit because of it.
+   * Follows the plan for a relative path.
    *
    * @param parents are created in the transaction of its step.
    */
@@ -349,7 +333,7 @@ export class Copier {
     pair: SeenPair,
     visit: Visit,
     parents: readonly PathStep[] = [],
-  ): Promise<{ next: string[]; hasCopy: boolean }> {
+  ): Promise<Followed> {
     const { reader, writer, status, options } = this.#parts;
     const { original, copy, receipt } = pair;
     const plan = this.plan(subpath, pair);
@@ -359,15 +343,14 @@ export class Copier {
       try {
         await writer.execute(subpath, step, receipt !== null, parents);
       } catch (error) {
-        const mayLackParents = parents.length === 0 && lacksParent(step, error);
-        const leftOut = mayLackParents ? await this.#planParents(subpath) : [];
-        if (leftOut.length > 0) return this.#follow(subpath, pair, visit, leftOut);
+        if (options.isExclusive && parents.length === 0 && lacksParent(step, error)) {
+          const spent = await readSpentParents(reader, subpath, status.clock.wallMs());
+          if (spent.size > 0) return this.#followWithParents(subpath, pair, visit, spent);
+        }
         return { next: this.#afterFailure(subpath, step, parents, error), hasCopy: copy !== null };
       }
       for (const parent of parents) {
         status.wrote("create", pathAt(options.target.root, parent.subpath), undefined);
-        // The replay may have passed it since it was read.
-        this.#add(parent.subpath, true);
       }
       status.wrote(step.type, pathAt(options.target.root, subpath), conflict);
       // The replay may have looked at the target before this write.
@@ -396,6 +379,24 @@ export class Copier {
       isSameAcl(original.acl, openAcl) &&
       (reader.allowsOpen || this.#held.has(parentSubpath(subpath)));
     return { next: mayInherit ? [subpath] : [], hasCopy: true };
+  }
+
+  async #followWithParents(
+    subpath: string,
+    pair: SeenPair,
+    visit: Visit,
+    parents: ReadonlyMap<string, SeenPair>,
+  ): Promise<Followed> {
+    await this.awaitReplay?.();
+    const steps = [...parents].flatMap(([parent, seen]) => {
+      const plan = this.plan(parent, seen);
+      this.prepare(parent, seen, plan);
+      return plan.step ? { subpath: parent, step: plan.step, hasReceipt: false } : [];
+    });
+    const { next, hasCopy } = await this.#follow(subpath, pair, visit, steps);
+    // The replay may have passed them since they were read.
+    for (const parent of parents.keys()) this.#stale.set(parent, {});
+    return { next: [...parents.keys(), ...next], hasCopy };
   }
 
   #afterFailure(

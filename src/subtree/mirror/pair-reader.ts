@@ -72,11 +72,12 @@ export class PairReader {
   /**
    * The size of a value is not known in advance. So a large one is dropped, and read again in turn.
    *
-   * @param done resolves when the caller no longer holds the result.
+   * @param done resolves when the caller no longer holds the result. Null for a further read of a
+   *   visit, which must not wait for its own turn to end.
    */
   async read(
     subpath: string,
-    done: Promise<void>,
+    done: Promise<void> | null,
     parent?: NewParent,
   ): Promise<SeenPair | ReadFailure> {
     const { source } = this.#sides;
@@ -87,7 +88,7 @@ export class PairReader {
       ]);
     let [node, found] = await readBoth(SMALL_BYTES);
     if (node === TOO_LARGE || found === TOO_LARGE) {
-      if (this.#largeVisits.push(done) > LARGE_VISITS_MAX) await this.#largeVisits.shift();
+      if (done && this.#largeVisits.push(done) > LARGE_VISITS_MAX) await this.#largeVisits.shift();
       [node, found] = await readBoth(Infinity);
     }
     if (typeof node === "string") {

@@ -14,6 +14,9 @@ import { encodeStored, isReserved } from "./state-format.ts";
 import type { StoredState } from "./stored-state.ts";
 import { VersionRaises } from "./version-raises.ts";
 
+/** The most data of several steps in one transaction, well below the usual limit of a request. */
+const JOINT_BYTES_MAX = 256 * 1024;
+
 /** The conditions of all writes. */
 export interface Fence {
   readonly state: StoredState;
@@ -73,7 +76,7 @@ export class TargetWriter {
   }
 
   /**
-   * @param before precede the step in its transaction.
+   * @param before precede the step in its transaction, or in their own if that gets too large.
    * @throws ZkError when the target rejects the step, or the copy has changed; AclReplaced.
    */
   async execute(
@@ -82,7 +85,10 @@ export class TargetWriter {
     hasReceipt: boolean,
     before: readonly PathStep[] = [],
   ): Promise<void> {
-    await this.executeAll([...before, { subpath, step, hasReceipt }]);
+    const steps = [...before, { subpath, step, hasReceipt }];
+    const bytes = steps.reduce((sum, one) => sum + (dataOf(one.step)?.length ?? 0), 0);
+    if (bytes <= JOINT_BYTES_MAX) await this.executeAll(steps);
+    else for (const one of steps) await this.executeAll([one]);
     if (step.type !== "setAcl") return;
     // A transaction cannot set an ACL. This request is bound to the session that has the lock.
     this.#signal.throwIfAborted();
@@ -99,7 +105,9 @@ export class TargetWriter {
       // The event of a copy whose version is still behind leads to the next step.
       if (raise.isComplete && ["create", "setData", "delete"].includes(step.type))
         this.#echoes.add(subpath);
-      return [opOf(path, step) ?? [], raise.ops, this.#receiptOps(one)].flat();
+      // The last increment carries the data, which may not fit into a request twice.
+      const data = raise.ops.length === 0 ? dataOf(step) : null;
+      return [opOf(path, step, data) ?? [], raise.ops, this.#receiptOps(one)].flat();
     });
     try {
       await this.commit(...ops);
@@ -133,13 +141,18 @@ export class TargetWriter {
   }
 }
 
+function dataOf(step: Step): Buffer | null {
+  if (step.type === "create") return step.original.data;
+  return step.type === "setData" ? step.data : null;
+}
+
 /** Returns what a step's transaction does to the copy itself. */
-function opOf(path: string, step: Step): TransactionOp | null {
+function opOf(path: string, step: Step, data: Buffer | null): TransactionOp | null {
   switch (step.type) {
     case "create":
-      return createOp(path, { ...step.original, ...lifetimeOf(step.original.storedOwner) });
+      return createOp(path, { ...step.original, data, ...lifetimeOf(step.original.storedOwner) });
     case "setData":
-      return { type: "setData", path, data: step.data, version: step.stat.version };
+      return { type: "setData", path, data, version: step.stat.version };
     case "setAcl":
     case "adopt":
       return { type: "check", path, version: step.stat.version };

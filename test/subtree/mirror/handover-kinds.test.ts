@@ -164,6 +164,21 @@ test("a child is copied however soon the target removes its empty parents", asyn
   expect((await copy.getAcl("/app/closed")).acl).toEqual(readOnly);
 });
 
+test("large children with raised versions arrive below a large parent that was removed", async () => {
+  const { team, copy, start, caughtUp, verified } = await open(NEVER_REAPS);
+  const large = Buffer.alloc(600_000, "x");
+  await team.create("/app/expired", large, withTtl(1));
+  await team.setData(await team.create("/app/raised"), large);
+  start();
+  await caughtUp();
+  await copy.delete("/app/expired");
+  const children = Array.from({ length: 20 }, (_, at) => `/app/expired/${at}`);
+  await Promise.all(children.map((path) => team.create(path, large)));
+  await verified();
+  expect(await copy.exists("/app/expired")).toMatchObject({ dataLength: 600_000, numChildren: 20 });
+  expect(await copy.exists("/app/raised")).toMatchObject({ dataLength: 600_000, version: 1 });
+});
+
 test("the target removes a lock's container after the move", async () => {
   const { team, start, caughtUp, verified, removed, kinds } = await open(REAPS);
   start();
