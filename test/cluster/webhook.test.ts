@@ -135,6 +135,7 @@ test("a backup and a restore finish", async () => {
   await backups.whenPhase("ensemblerestore undo", "Complete");
   await ensemble.whenReady();
   expect((await shell("get /value")).trim()).toBe("saved");
-  expect(await countPods(/^undo-/u)).toBe(1);
+  // The archive is read before the consent, and again after it.
+  expect(await countPods(/^undo-/u)).toBe(2);
   await backups.whenPhase("ensemblebackupschedule demo", "Archiving");
 });

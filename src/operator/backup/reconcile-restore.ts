@@ -4,7 +4,7 @@
  * ensembles to let the members take the data (`plan/restore.ts`). So a corrupt archive stops
  * nothing.
  */
-import type { BootstrapState, Offer } from "../../backup/index.ts";
+import { familyOf, type BootstrapState, type Offer } from "../../backup/index.ts";
 import { DEPLOYMENT, NETWORK_POLICY, SERVICE } from "../../kube/index.ts";
 import { conditionOf, isPodReady, statusOf } from "../../kube/index.ts";
 import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
@@ -13,7 +13,7 @@ import { totalSecondsOf, type RestoreSpec } from "../api/backup-schemas.ts";
 import { readAccepted, type Ensemble } from "../api/index.ts";
 import { buildOffer, offerAddress, offerName, withCommon } from "../desired/backup-children.ts";
 import { haveMembersMoreMemory } from "../desired/backup-pods.ts";
-import { metadataOf, serviceName } from "../desired/backup-children.ts";
+import { formerArchives, metadataOf, serviceName } from "../desired/backup-children.ts";
 import type { BackupOwner } from "../desired/backup-children.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
@@ -26,7 +26,7 @@ import { ENSEMBLE } from "../objects/resources.ts";
 import { awaitsFirstData, formerUidsOf, isBootstrapping } from "../plan/record.ts";
 import { readRecord, sourceOf } from "../plan/record.ts";
 import { findEnsemble, resolveTarget, isBeingListed, syncChild } from "./backup-context.ts";
-import { readSources, type BackupTools } from "./backup-context.ts";
+import { hasTarget, readSources, type BackupTools } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
 import { findPods, isRunning, keepsFailing, problemOf, ranOutOfMemory } from "./backup-pods.ts";
 import { allowsEmpty, bootstrappedBy, isLeftOver } from "./bootstrap-restore.ts";
@@ -149,6 +149,7 @@ async function prepare(
   const offer = buildOffer(withCommon(owner, context), context, {
     ...facts,
     isOwnOnly,
+    consent: consentToReadAgain(owner, ensemble, facts.archive),
   }) as Manifest[];
   for (const child of offer) await syncChild(tools, child);
   const instance = offerName(name);
@@ -187,6 +188,20 @@ async function prepare(
     return { report: { phase: "Preparing", message, facts: size }, requeueAfterMs: POLL_MS };
   }
   return pollOffer(attempt, ensemble, pod, tools);
+}
+
+/**
+ * The ensemble gives out sequence numbers while a restore awaits consent, so the archive is read
+ * again then. Not so for the end of a history that may grow: the user has agreed to an earlier one.
+ */
+function consentToReadAgain(
+  owner: BackupOwner<RestoreSpec>,
+  ensemble: Ensemble,
+  archive: string | null,
+): string | undefined {
+  const ended = formerArchives({ retention: {} }, ensemble);
+  const isPointFixed = hasTarget(owner.spec) || ended.includes(familyOf(archive ?? ""));
+  return isPointFixed && hasConsent(owner, ensemble) ? owner.spec.ensembleUid : undefined;
 }
 
 /** A bootstrap has no deadline: after a disaster, its store may appear at any time. */

@@ -6,9 +6,10 @@ import { folderOf } from "../../backup/index.ts";
 import { formatBytes } from "../../base/index.ts";
 import { podSpecOf, templateOf, type KubeObject, type Manifest } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
+import { CONSENT } from "../desired/backup-children.ts";
 import { BACKUP_CONTAINER, STORE_LABEL } from "../desired/backup-pods.ts";
 import { hashOf } from "../objects/applied-children.ts";
-import { isBeingDeleted, labelsOf } from "../objects/cluster-reader.ts";
+import { annotationsOf, isBeingDeleted, labelsOf } from "../objects/cluster-reader.ts";
 import { readStatus, type Report } from "../objects/phase-status.ts";
 import type { ResolvedTarget } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
@@ -81,8 +82,9 @@ export function isOutdated(pod: KubeObject | undefined, deployment: Manifest | u
   if (isBeingDeleted(pod) && parseListing(failureOf(pod) ?? "") !== null) return true;
   const template = templateOf(deployment);
   const hasStore = labelsOf(pod.metadata)[STORE_LABEL] === template.metadata?.labels?.[STORE_LABEL];
+  const hasConsent = annotationsOf(pod)[CONSENT] === template.metadata?.annotations?.[CONSENT];
   // A webhook may have wrapped the command.
-  return !hasStore || !argsOf(pod).includes(argsOf(template));
+  return !hasStore || !hasConsent || !argsOf(pod).includes(argsOf(template));
 }
 
 /** Returns null unless the pod has refused the attempt. */

@@ -39,6 +39,9 @@ export const SOURCES_DIGEST = "ensemble.dev/sources-digest";
 /** Annotation that restarts an archiver when the operator's password is replaced. */
 export const LOGIN_UID = "ensemble.dev/login-uid";
 
+/** Annotation that replaces the pod of a restore at the consent, so that it reads again. */
+export const CONSENT = "ensemble.dev/consent";
+
 /** Annotation that says who has set the resources, unless they are derived: `spec` or `members`. */
 export const SIZED_BY = "ensemble.dev/sized-by";
 
@@ -223,7 +226,10 @@ export function keepArgs({ retention }: ScheduleSpec): string[] {
  * Returns the archives that have ended, and that the retention of a schedule covers. Those from
  * before a copy are its source's, and so is the list in a copied schedule.
  */
-export function formerArchives({ retention }: ScheduleSpec, ensemble: Ensemble): string[] {
+export function formerArchives(
+  { retention }: Pick<ScheduleSpec, "retention">,
+  ensemble: Ensemble,
+): string[] {
   const { recovery } = readRecord(ensemble);
   const own = formerUidsOf(recovery);
   const copiedFrom = recovery?.copiedFrom;
@@ -289,13 +295,15 @@ export interface RestoreFacts {
   readonly zxid: string | null;
   /** The last known transaction of the ensemble whose data is replaced. */
   readonly lastZxid: string;
+  /** The value of `CONSENT`. @default no such annotation */
+  readonly consent?: string | undefined;
 }
 
 /** Returns the Deployment and the Service that offer restored data. */
 export function buildOffer(
   owner: BackupOwner<RestoreSpec>,
   { ensemble, store, image }: BackupContext,
-  { archive, isOwnOnly, zxid, lastZxid }: RestoreFacts,
+  { archive, isOwnOnly, zxid, lastZxid, consent }: RestoreFacts,
 ): object[] {
   const { spec } = owner;
   const instance = offerName(owner.name);
@@ -319,8 +327,13 @@ export function buildOffer(
   ];
   const { identitySecretName, resources } = spec;
   const pod = { ensemble, image, instance, store, args, identitySecretName, resources, hasTls };
+  const annotations = consent === undefined ? {} : { [CONSENT]: consent };
   return [
-    buildDeployment(owner, { replicas: 1 }, { ...pod, restartPolicy: "Always", isServing: true }),
+    buildDeployment(
+      owner,
+      { replicas: 1 },
+      { ...pod, annotations, restartPolicy: "Always", isServing: true },
+    ),
     {
       apiVersion: "v1",
       kind: "Service",

@@ -116,6 +116,7 @@ function run(instance: string, status: Json): void {
   const metadata = {
     ...{ name: `${instance}-abcde`, namespace: "default", creationTimestamp: now() },
     labels: template?.metadata["labels"] ?? backupLabels(instance),
+    annotations: template?.metadata["annotations"],
     ownerReferences: owner && [{ uid: owner.metadata.uid }],
   };
   server.create("pods", { ...template, apiVersion: "v1", kind: "Pod", metadata, status });
@@ -870,6 +871,48 @@ test.each([{ zxid: "0x100000002" }, { store: "other" }])(
     await until(() => offerFor("zk") !== null);
   },
 );
+
+/** Prepares a restore of an Ensemble with earlier histories, and then consents to it. */
+async function consentLater(target: Json): Promise<void> {
+  const server = await open();
+  const copiedFrom = { ensemble: "prod/zk", ensembleUid: "source" };
+  const past = { lostEnsembleUid: "former", earlierEnsembleUids: ["source"], copiedFrom };
+  const recovery = { survivor: 1, zxid: "0x5", ...past };
+  const status = { ensembleUid: "uid-1", phase: "Running", recovery };
+  server.patch("ensembles", get("ensembles", "zk"), { status });
+  await prepareRestore({ ...SPEC, ...target });
+  const spec = { ...SPEC, ...target, ensembleUid: "uid-1" };
+  server.patch("ensemblerestores", get("ensemblerestores", "undo"), { spec });
+  await until(() => phaseOf("ensemblerestores", "undo") !== "AwaitsConsent");
+}
+
+test.each([{ before: "0x100000005" }, { archive: "former" }])(
+  "a restore of %o reads the archive again at the consent, for its sequence numbers",
+  async (target) => {
+    await consentLater(target);
+    expect([phaseOf("ensemblerestores", "undo"), offerFor("zk")]).toEqual(["Preparing", null]);
+    answers[`/${get("ensemblerestores", "undo").metadata.uid}/`] = { ...OFFER, checksum: "later" };
+    run("undo-restored", READY);
+    await until(() => offerFor("zk") !== null);
+    expect(offerFor("zk")).toMatchObject({ checksum: "later" });
+  },
+);
+
+test.each([{}, { archive: "source" }])(
+  "a restore of %o keeps the recovery point that it has shown, although the history may grow",
+  async (target) => {
+    await consentLater(target);
+    expect(offerFor("zk")).toMatchObject({ checksum: OFFER.checksum });
+  },
+);
+
+test("a restore that is created with consent reads the archive only once", async () => {
+  await open();
+  await prepareRestore({ ...SPEC, before: "0x100000005", ensembleUid: "uid-1" });
+  fixture.timers.advanceSync(5000);
+  await settle();
+  expect(offerFor("zk")).toMatchObject({ checksum: OFFER.checksum });
+});
 
 test("the wait for consent does not count towards the deadline of a restore", async () => {
   const server = await open();
