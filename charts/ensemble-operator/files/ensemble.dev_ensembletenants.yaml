@@ -383,7 +383,12 @@ spec:
                       type: string
                       maxLength: 64
                       minLength: 1
-                      description: A digest of the paths, addresses and CAs that the attempt uses.
+                      description: A digest of the paths, identities, addresses and CAs that the attempt uses.
+                    verifiedUid:
+                      type: string
+                      maxLength: 64
+                      minLength: 1
+                      description: The target's status.ensembleUid when its copy was verified.
                     failures:
                       type: integer
                       description: The attempts that have failed.

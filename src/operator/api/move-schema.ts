@@ -26,7 +26,8 @@ const MOVE = open("Present during a move to another Ensemble.", {
   message: required(line("What it is waiting for.", 1024)),
   isBlocked: flag("True if somebody must act on that message."),
   attempt: dnsLabel("Identifies the attempt, with its Job and its passwords.", 8),
-  route: text("A digest of the paths, addresses and CAs that the attempt uses.", 64),
+  route: text("A digest of the paths, identities, addresses and CAs that the attempt uses.", 64),
+  verifiedUid: text("The target's status.ensembleUid when its copy was verified.", 64),
   failures: int32("The attempts that have failed."),
   failedStops: int32("Those of them that had stopped the clients."),
 });

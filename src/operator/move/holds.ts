@@ -7,18 +7,20 @@
  * - `arriving`: the target accepts the copier's password, and new ones that nobody knows yet. So
  *   the switch waits for no member: it only publishes those.
  * - `switching`: the target also accepts the logins that were known before, and removes the mark
- *   of the copy from its data.
+ *   of the copy from its data, unless a restore replaces the data that was verified.
  */
 import { createHmac } from "node:crypto";
 import * as v from "valibot";
 import type { Tenant } from "../../config/index.ts";
 import { keyOf, type ObjectName } from "../../kube/index.ts";
 import type { Move } from "../api/move-schema.ts";
+import type { EnsembleStatus } from "../api/status-schema.ts";
 
 /** Stored with the members' logins, so that it lasts while the operator cannot see the claim. */
 export const HOLD = v.object({
   role: v.picklist(["stopped", "arriving", "switching"]),
   attempt: v.string(),
+  verifiedUid: v.exactOptional(v.string()),
 });
 
 export type Hold = Readonly<v.InferOutput<typeof HOLD>>;
@@ -26,11 +28,21 @@ export type Hold = Readonly<v.InferOutput<typeof HOLD>>;
 /** Returns the hold that a claim's move needs on its source or its target. */
 export function holdOn(ensemble: ObjectName, move: Move | undefined): Hold | undefined {
   if (move?.attempt === undefined) return undefined;
-  const { step, attempt } = move;
+  const { step, attempt, verifiedUid } = move;
   if (keyOf(ensemble) !== keyOf(move.to))
     return step === "Stopping" ? { role: "stopped", attempt } : undefined;
   if (step === "Switched") return undefined;
-  return { role: step === "Switching" ? "switching" : "arriving", attempt };
+  if (step !== "Switching") return { role: "arriving", attempt };
+  return { role: "switching", attempt, ...(verifiedUid && { verifiedUid }) };
+}
+
+/**
+ * Whether a target has the data that the copier has verified. Members switch to staged data with
+ * the file that they have by then, so a restore counts before it has changed the identity.
+ */
+export function hasVerifiedData(hold: Hold, status: EnsembleStatus | null): boolean {
+  const { ensembleUid, staging } = status ?? {};
+  return staging === undefined && (hold.verifiedUid ?? ensembleUid) === ensembleUid;
 }
 
 /** The tenant, the attempt and the secret salt of one ensemble. */

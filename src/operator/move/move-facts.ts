@@ -14,6 +14,8 @@ export interface MoveRecord {
 export interface Side {
   readonly key: string;
   readonly uid: string;
+  /** The identity of its data, which a restore or a recovery changes. */
+  readonly ensembleUid: string | undefined;
   readonly path: string;
   /** Infinite where the grant has no limit. */
   readonly quota: { readonly znodes: number; readonly bytes: number };

@@ -53,7 +53,7 @@ export async function observeSide(
     return { problem: `Clients without a login cannot be stopped. Set acl: Enforced on ${key}` };
   if (adopt) return { problem: `A copy would count as the data. Remove adopt on ${key}` };
   const { ensemble, uid } = owner;
-  const { connectString, tlsConnectString, tls } = ensemble.status ?? {};
+  const { connectString, tlsConnectString, tls, ensembleUid } = ensemble.status ?? {};
   const needsCertificate = tlsConnectString !== undefined && tls?.clientAuthentication === "Need";
   if (needsCertificate && claim.spec.clientCertificateSecretName === undefined)
     return { problem: `${key} needs a client certificate. Set spec.clientCertificateSecretName` };
@@ -66,8 +66,8 @@ export async function observeSide(
   const { salt, logins, holds } = records;
   const server = address + path;
   return {
-    ...{ key, uid, path, quota: { znodes, bytes }, ensemble, server, ca, salt },
-    digest: hashOf([uid, server, ca, salt, claim.spec.clientCertificateSecretName]),
+    ...{ key, uid, ensembleUid, path, quota: { znodes, bytes }, ensemble, server, ca, salt },
+    digest: hashOf([uid, ensembleUid, server, ca, salt, claim.spec.clientCertificateSecretName]),
     sessionTimeoutMsMax: sessionTimeoutMsMaxOf(owner),
     hold: holds?.[claim.user],
     password: logins[claim.user]?.password ?? "",

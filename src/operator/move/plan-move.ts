@@ -51,7 +51,7 @@ export function planMove(facts: MoveFacts): MoveStep {
   const granted = { ...facts, move, source, target };
   if (move.step === "Waiting") return planStart(granted);
   if (move.route !== routeOf(granted))
-    return fail(granted, "A path, an address or a CA has changed");
+    return fail(granted, "An Ensemble was restored, or a path, an address or a CA has changed");
   if (facts.copier.failure !== undefined) return fail(granted, facts.copier.failure);
   if (move.step === "Preparing") return planCopier(granted);
   if (!facts.copier.exists) return fail(granted, "The copier's Job was deleted");
@@ -121,11 +121,12 @@ function planStop(facts: Granted): MoveStep {
 }
 
 function planSwitch(facts: Granted): MoveStep {
-  const { move, source, copies, copier } = facts;
+  const { move, source, target, copies, copier } = facts;
   const obstacle = findOldMembers(facts);
   if (obstacle !== undefined) return fail(facts, obstacle);
   if (isStopped(facts) && copier.report?.state === "verified") {
-    const next = at(facts, move, "Switching", "Publishing the Secret");
+    const verified = { ...move, ...(target.ensembleUid && { verifiedUid: target.ensembleUid }) };
+    const next = at(facts, verified, "Switching", "Publishing the Secret");
     return record(next, { ensemble: move.to, copies: withCopy(copies, source) });
   }
   // The lock of a client that is cut off lasts for its timeout. Another stop would be no shorter.

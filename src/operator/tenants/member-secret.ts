@@ -5,7 +5,7 @@ import { SECRET, type KubeObject } from "../../kube/index.ts";
 import { NOT_IN_BACKUPS, buildChild } from "../desired/child.ts";
 import type { KubeObject as Child, Labels, Owner } from "../desired/child.ts";
 import { TENANTS_ENTRY, memberTenantsName } from "../desired/tenancy.ts";
-import { HOLD, withHold, type Hold } from "../move/holds.ts";
+import { HOLD, hasVerifiedData, withHold, type Hold } from "../move/holds.ts";
 import { hashOf } from "../objects/applied-children.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
 import { tenantOf, userOf } from "../tenant-grants.ts";
@@ -75,7 +75,9 @@ export function tenantsOf({ owner, records }: Recorded): Tenant[] {
     const held = hold === undefined ? usual : withHold(usual, hold, salt);
     // The switch waits for the revision, and need not wait for the removal of the mark.
     const revision = hashOf([salt, held]);
-    const tenant = hold?.role === "switching" ? ({ ...held, adoptCopy: true } as const) : held;
+    const adoptsCopy =
+      hold?.role === "switching" && (granted.adopt || hasVerifiedData(hold, owner.ensemble.status));
+    const tenant = adoptsCopy ? ({ ...held, adoptCopy: true } as const) : held;
     const more = byTenant.get(granted.name)?.map((user) => loginOf(user, further[user]!));
     if (more === undefined || hold?.role === "stopped") return { ...tenant, revision };
     return { ...tenant, logins: more, revision: `${revision}+${hashOf([salt, more])}` };

@@ -370,6 +370,63 @@ describe("After a restore", () => {
     expect(ensembles.west.admits(site.secret()["password"]!)).toBe(true);
   });
 
+  /** Holds the move at Switching, and returns a function that restores the incomplete copy. */
+  async function beginSwitch(world: ModelWorld): Promise<() => void> {
+    const { west } = world.ensembles;
+    world.site.claim("west");
+    await world.until(() => west.writes.length > 0);
+    const restore = west.save();
+    await world.whenStep("Switching");
+    west.silent = 1;
+    await world.pass(5);
+    return restore;
+  }
+
+  const RESTORED = { ensembleUid: "restored" };
+  const STAGING = { staging: { ...RESTORED, source: "http://undo", checksum: "sum" } };
+
+  test.each([
+    ["has staged it", STAGING],
+    ["has lost its quorum", RESTORED],
+  ])("during the switch, a target that %s keeps the copy closed", async (_, status) => {
+    const world = await ModelWorld.open();
+    const { site, ensembles } = world;
+    const restoreData = await beginSwitch(world);
+    world.grant("west", {}, status);
+    await world.pass(5);
+    expect(site.status.move?.step).toBe("Switching");
+    restoreData();
+    expect(ensembles.west.admits(site.secret()["password"]!)).toBe(false);
+    world.grant("west", {}, RESTORED);
+    ensembles.west.silent = undefined;
+    await world.hurry(60);
+    expectMarked(world, "west");
+    world.grant("west", { adopt: true }, RESTORED);
+    await world.until(() => site.phase === "Ready");
+    expect(site.status.move).toBeUndefined();
+  });
+
+  test("that is cancelled during the switch, the move ends", async () => {
+    const world = await ModelWorld.open();
+    world.site.claim("west");
+    await world.whenStep("Stopping");
+    world.grant("west", {}, STAGING);
+    await world.until(() => world.site.phase === "MoveBlocked");
+    world.grant("west", {});
+    await world.whenHome("west");
+  });
+
+  test("of the target during the stop, the copy is verified again", async () => {
+    const world = await ModelWorld.open();
+    const { site } = world;
+    site.claim("west");
+    await world.whenStep("Stopping");
+    world.grant("west", {}, RESTORED);
+    await world.until(() => site.status.move?.step !== "Stopping");
+    expect(site.status.move).toMatchObject({ step: "Waiting", failures: 1 });
+    await world.whenHome("west");
+  });
+
   test("of data from before the switch and objects from after it, it is closed", async () => {
     const world = await ModelWorld.open();
     const restoreData = await moveWest(world);
@@ -424,6 +481,16 @@ describe("The switch", () => {
     await world.until(() => site.secret()["ENSEMBLE_SERVER"]!.startsWith("west"));
     const [tenant] = ensembles.west.reports().get(1)!.tenants!;
     expect([site.status.move?.step, tenant?.isCopy]).toEqual(["Switching", true]);
+    await world.whenHome("west");
+  });
+
+  test("ends if an earlier operator has recorded no verified identity", async () => {
+    const world = await ModelWorld.open();
+    const { site } = world;
+    world.grant("west", {}, { ensembleUid: undefined });
+    site.claim("west");
+    await world.whenStep("Switching");
+    world.grant("west", {});
     await world.whenHome("west");
   });
 

@@ -85,7 +85,8 @@ export class ModelWorld {
 
   grant(name: Name, more: Json | null, status: Json = {}): void {
     const grant = more && { path: `/${name}/shop`, identities: [`x509:${CERTIFICATE}`], ...more };
-    this.site.putEnsemble(name, grant, { connectString: `${name}:2181`, ...status });
+    const usual = { connectString: `${name}:2181`, ensembleUid: name };
+    this.site.putEnsemble(name, grant, { ...usual, ...status });
   }
 
   /** Waits until the clients write at this ensemble, and checks that it has all their writes. */
