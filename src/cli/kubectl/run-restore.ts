@@ -93,7 +93,8 @@ export async function runRestore(
   const outcome = await attempt(waiter.until(read, "Complete"));
   if (outcome instanceof EnsembleError || outcome.phase === "Refused") {
     const statusCommand = `kubectl get ensemblerestore/${name} -n ${cluster.namespace}`;
-    const next = `The operator continues the restore: ${statusCommand}`;
+    const lead = outcome instanceof EnsembleError ? "The operator continues the restore" : "See";
+    const next = `${lead}: ${statusCommand}`;
     const message = `${escapeLine(outcome.message)}\n${next}`;
     throw new EnsembleError(outcome instanceof EnsembleError ? outcome.code : "refused", message);
   }
