@@ -53,7 +53,11 @@ export async function reconcileClaim(claim: Claim, context: ClaimContext): Promi
   const home = isFree ? undefined : claim.home;
   const facts = { path, previousPassword, ensemble: home, quota: { znodes, bytes }, ...usage };
   if (seen.state === "PathTaken" && seen.isCopy === true) {
-    const advice = "Have it restored to another time, or claim the Ensemble that has the data";
+    const advice =
+      claim.status.move?.step === "Switching"
+        ? "If it was restored during the switch, create the claim again on the former " +
+          "Ensemble, with adopt in that grant"
+        : "Have it restored to another time, or claim the Ensemble that has the data";
     return { ...describeCopy(claim, advice), facts };
   }
   if (seen.state !== "Ready")

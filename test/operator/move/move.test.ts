@@ -406,6 +406,28 @@ describe("After a restore", () => {
     expect(site.status.move).toBeUndefined();
   });
 
+  test("of the target during the switch, the advice leads back to the source", async () => {
+    const world = await ModelWorld.open();
+    const { site, ensembles } = world;
+    const restoreData = await beginSwitch(world);
+    world.grant("west", {}, RESTORED);
+    await world.pass(5);
+    restoreData();
+    ensembles.west.silent = undefined;
+    await world.hurry(60);
+    expect(site.message).toContain("create the claim again on the former Ensemble, with adopt");
+    site.server.remove("ensembletenants", "app", "shop");
+    await world.pass(5);
+    world.grant("east", { adopt: true });
+    site.claim("east");
+    await world.until(() => site.phase === "Ready");
+    const password = site.secret()["password"]!;
+    expect([ensembles.east.admits(password), ensembles.west.admits(password)]).toEqual([
+      true,
+      false,
+    ]);
+  });
+
   test("that is cancelled during the switch, the move ends", async () => {
     const world = await ModelWorld.open();
     world.site.claim("west");
