@@ -522,5 +522,5 @@ test("a server of 0.6 still needs a setting against empty disks", () => {
   expect(curesOf("0.6.0", automatic)).toEqual([expect.stringContaining("bootstrap=explicit")]);
   expect(curesOf("0.6.0", settingsWith({ "ensemble.bootstrap": "Explicit" }))).toEqual([]);
   expect(curesOf("0.6.0", settingsWith({ "db.autocreate": "false" }))).toEqual([]);
-  for (const release of ["0.7.0", "0.60.0"]) expect(curesOf(release, automatic)).toEqual([]);
+  for (const release of ["0.7.1", "0.60.0"]) expect(curesOf(release, automatic)).toEqual([]);
 });

@@ -7,7 +7,7 @@ import { isOn, propertiesOf, textOf } from "../settings.ts";
 const PROBLEM = "A server that has lost its disk votes at once, which can lose acknowledged writes";
 const FIX = "Start ZooKeeper with -Dzookeeper.db.autocreate=false";
 const FIX_OF_OLD_RELEASE = "Upgrade it, or set ensemble.bootstrap=explicit";
-/** Before 0.7.0, an empty disk votes unless a setting forbids it. */
+/** Up to 0.6, an empty disk votes unless a setting forbids it. */
 const OLD_RELEASE = /^0\.[0-6]\./u;
 
 export const lostDisk: Check = {
